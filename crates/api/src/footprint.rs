@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::job::data::{Data, Store};
+use model::job::service_names::is_short;
 use model::{Job, TaskGroup};
 use serde_json::Value;
-use sorting::Inserted;
 
 use crate::ingress;
 
@@ -25,7 +25,7 @@ pub struct Footprint<'a> {
 pub struct DataUse<'a> {
     pub group: &'a str,
     pub data: Data<'a>,
-    /// The paths at which tasks mount a `volume` block for writing.
+    /// The paths at which tasks mount a `volume` block for writing, without a final slash.
     pub mounts: BTreeSet<&'a str>,
 }
 
@@ -63,25 +63,67 @@ impl<'a> Footprint<'a> {
         let own = mounts.filter(|mount| Some(mount.volume.as_str()) == label && !mount.read_only);
         let known =
             self.data.entry(words).or_insert(DataUse { group: &group.name, data, mounts: BTreeSet::new() });
-        known.mounts.extend(own.map(|mount| mount.destination.as_str()));
+        known.mounts.extend(own.map(|mount| mount.destination.trim_end_matches('/')));
     }
 }
 
-/// The words of a group's settings that could be the short names of services, in lower case.
-pub fn called_names(group: &TaskGroup) -> BTreeSet<String> {
-    let mut texts = Vec::new();
+/// How a task finds a service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Use {
+    /// It gets its own job's instances, if that has the service.
+    ShortName,
+    /// A template or DNS gives it those of all jobs.
+    Lookup,
+}
+
+/// The names that a group's `env`, `args` and templates have in the place of a service's, in lower case.
+pub fn called_names(group: &TaskGroup) -> BTreeMap<String, Use> {
+    let mut found = BTreeMap::new();
     for task in &group.tasks {
-        texts.extend(task.env.values().map(String::as_str));
-        texts.extend(task.templates.iter().map(|template| template.embedded_tmpl.as_str()));
-        let args = task.config.get("args").and_then(Value::as_array);
-        texts.extend(args.into_iter().flatten().filter_map(Value::as_str));
+        let args =
+            task.config.get("args").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
+        let templates = task.templates.iter().map(|template| template.embedded_tmpl.as_str());
+        let in_texts = task.env.values().map(String::as_str).chain(args).chain(templates).flat_map(calls_in);
+        let hosts = task
+            .env
+            .iter()
+            .filter(|(key, _)| ["HOST", "ADDR", "SERVER"].iter().any(|word| key.contains(word)));
+        for (name, how) in in_texts.chain(hosts.map(|(_, value)| (value.as_str(), Use::ShortName))) {
+            if is_short(name) {
+                let known = found.entry(name.to_ascii_lowercase()).or_insert(how);
+                *known = how.max(*known);
+            }
+        }
     }
-    texts.into_iter().flat_map(host_words).map(str::to_ascii_lowercase).inserted()
+    found
 }
 
-/// The words of a text, apart from those that continue a path. So `//db:5432/shop` has `db`, and not `shop`.
-pub fn host_words(text: &str) -> impl Iterator<Item = &str> {
-    let parts = text.split(|letter: char| !letter.is_ascii_alphanumeric() && !"-_./".contains(letter));
-    let words = parts.filter_map(|part| part.strip_prefix("//").unwrap_or(part).split('/').next());
-    words.filter(|word| model::job::service_names::is_short(word))
+fn calls_in(text: &str) -> impl Iterator<Item = (&str, Use)> {
+    words(text).filter_map(|(before, word, after)| {
+        let function = before.strip_suffix(['"', '`']).unwrap_or_default().trim_end();
+        let has_port = after
+            .strip_prefix(':')
+            .is_some_and(|rest| rest.starts_with(|letter: char| letter.is_ascii_digit()));
+        match word.strip_suffix(".service.consul") {
+            Some(name) => Some((name, Use::Lookup)),
+            None if ["nomadService", " service", "{service"].iter().any(|name| function.ends_with(name)) => {
+                Some((word, Use::Lookup))
+            }
+            None if has_port || before.ends_with('@') => Some((word, Use::ShortName)),
+            None => {
+                (before.ends_with("://") && !after.starts_with([':', '@'])).then_some((word, Use::ShortName))
+            }
+        }
+    })
+}
+
+/// Each run of the characters of a host name, with the text before and after it.
+pub fn words(text: &str) -> impl Iterator<Item = (&str, &str, &str)> {
+    let is_outside = |letter: char| !letter.is_ascii_alphanumeric() && !"-_.".contains(letter);
+    let parts = text.split_inclusive(is_outside).scan(0, move |at, part| {
+        let (start, word) = (*at, part.strip_suffix(is_outside).unwrap_or(part));
+        *at += part.len();
+        Some((&text[..start], word, &text[start + word.len()..]))
+    });
+    parts.filter(|(_, word, _)| !word.is_empty())
 }

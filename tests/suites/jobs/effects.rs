@@ -65,9 +65,9 @@ async fn a_release_that_drops_something_in_use_needs_consent() {
     let (status, screen) = at_terminal(&site.cluster, "job run -detach job.hcl", "n").await;
     assert!(status == 1 && screen.contains("Submit it anyway?"), "{screen}");
     assert_eq!(site.get("/v1/job/web").await["Version"], 0);
-    let all = ["data", "host", "service", "port"].map(|what| format!("-accept=drops-{what}")).join(" ");
+    let all = ["data", "host", "service", "port"].map(|what| format!("drops-{what}")).join(",");
     let (status, screen) =
-        at_terminal(&site.cluster, &format!("job run -detach -strict {all} job.hcl"), "n").await;
+        at_terminal(&site.cluster, &format!("job run -detach -strict -accept={all} job.hcl"), "n").await;
     assert!(status == 0 && screen.contains("[drops-host]"), "{screen}");
 }
 
@@ -77,21 +77,26 @@ async fn a_plan_names_the_job_that_has_a_volume_a_host_a_service_or_a_port() {
     create_volume(&site, "db_data", "client1").await;
     let stack = |id| service(id).with(uses("db_data")).with(serves("db", 29_802, "https=www.example.org"));
     start(&site, "wiki", &stack("wiki")).await;
-    let text = plan(&site, &stack("forge")).await;
+    // The node's loopback device may have two addresses.
+    let text = plan(&site, &stack("forge").count(2)).await;
     for name in ["data", "host", "service", "port"] {
         let warning = text.lines().find(|line| line.ends_with(&format!("[shares-{name}]")));
         assert!(warning.is_some_and(|line| line.contains("the job \"wiki\"")), "{name}: {text}");
     }
-    let (status, screen) = at_terminal(&site.cluster, "job run -detach job.hcl", "y").await;
-    assert!(status == 0 && screen.contains("Submit it anyway?"), "{screen}");
+    let (status, screen) = at_terminal(&site.cluster, "job run -detach job.hcl", "n").await;
+    assert!(status == 1 && screen.contains("Submit it anyway?"), "{screen}");
+    site.prints("job run -detach job.hcl", 0, "Warning: Group \"g\": the job \"wiki\" writes to").await;
     let text = explained(&site, "forge", "port 29802 belongs to the job wiki").await;
     assert!(!text.contains("<none>"), "{text}");
     assert!(!plan(&site, &stack("forge").changed()).await.contains("[shares-data]"));
     let caller = service("report").with_on_task("env { URL = \"postgres://db:5432/shop\" }");
+    assert!(plan(&site, &caller).await.contains("2 jobs, such as the job \"forge\" and the job \"wiki\""));
+    let looks_up = stack("wiki").with_on_task("env { URL = \"db.service.consul\" }");
+    assert!(plan(&site, &looks_up).await.contains("[ambiguous-name]"));
     assert!(
-        plan(&site, &caller)
+        plan(&site, &service("forge"))
             .await
-            .contains("the job \"forge\" and of the job \"wiki\", so a call may reach either")
+            .contains("so calls to it will reach another job's [drops-service]")
     );
 }
 

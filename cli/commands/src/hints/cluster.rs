@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::footprint::{Footprint, host_words};
+use api::footprint::{self, Footprint};
 use api::jobs::JobStub;
 use futures::StreamExt;
 use model::Job;
@@ -21,7 +21,8 @@ const READS_AT_ONCE: usize = 8;
 /// Says what has become of the service whose name a task could not resolve. `None` if no job has one of that name.
 pub(super) async fn of_name(client: &ApiClient, text: &str) -> Option<String> {
     let lines = text.lines().filter(|line| has(line, UNRESOLVED));
-    let words: BTreeSet<String> = lines.flat_map(host_words).map(str::to_ascii_lowercase).inserted();
+    let words: BTreeSet<String> =
+        lines.flat_map(footprint::words).map(|(_, word, _)| word.to_ascii_lowercase()).inserted();
     words.first()?;
     let limit = JOBS_MAX.to_string();
     let (stubs, _) = client.get_typed::<Vec<JobStub>>("/v1/jobs", &[("per_page", &limit)]).await.ok()?;
@@ -52,7 +53,7 @@ pub(super) async fn of_denied_volume(client: &ApiClient, job_id: &str, text: &st
     let denied = Vec::from_iter(text.lines().filter(|line| line.contains("ermission denied")));
     denied.first()?;
     let job = read(client, job_id).await?;
-    let is_denied = |path: &&str| denied.iter().any(|line| line.contains(path.trim_end_matches('/')));
+    let is_denied = |path: &&str| denied.iter().any(|line| line.contains(path));
     let (words, _) =
         Footprint::of(&job).data.into_iter().find(|(_, used)| used.mounts.iter().any(is_denied))?;
     Some(format!(

@@ -11,6 +11,7 @@ use crate::definition::{Arity, Command, Completion, Hint};
 use crate::flags;
 use crate::http::{ApiClient, HttpError, Whole, path_segment};
 use crate::{monitor, view};
+use api::footprint::Footprint;
 use api::job::Job;
 use api::jobs::RegisterResponse;
 use api::plan::PlanResponse;
@@ -124,7 +125,7 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
 }
 
-/// Plans the job in each of its regions, for `-strict` and for a person at a terminal.
+/// Plans the job in each of its regions, for `-strict`, for a person at a terminal, and to learn what it shares.
 async fn look_ahead(
     client: &ApiClient,
     console: Console,
@@ -133,7 +134,7 @@ async fn look_ahead(
     warnings: &job_file::Warnings,
 ) -> Result<(), Failure> {
     let may_ask = !args.yes && console.terminal() && std::io::stdin().is_terminal();
-    if !may_ask && !args.strictness.strict {
+    if !may_ask && !args.strictness.strict && !may_share(job) {
         return Ok(());
     }
     let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
@@ -151,6 +152,14 @@ async fn look_ahead(
         let verdict = warnings.check(&args.strictness, &plan.warnings, &plan.mistakes);
         let question = question(args, &plan).filter(|_| may_ask);
         if verdict.is_ok() && question.is_none() {
+            // The registration's own warnings lack these.
+            let shares = |mistake: &&Mistake| {
+                matches!(Effect::named(&mistake.name), Some(Effect::SharesData | Effect::SharesHost))
+            };
+            plan.mistakes
+                .iter()
+                .filter(shares)
+                .for_each(|mistake| console.error(format!("Warning: {}", mistake.text)));
             continue;
         }
         job_warnings(&warnings.located(&plan.warnings, &plan.mistakes))
@@ -165,11 +174,19 @@ async fn look_ahead(
     Ok(())
 }
 
+/// True if the job has data or a host name, which another job may have too.
+fn may_share(job: &Value) -> bool {
+    let Some(job) = api::json::from_value::<Job>(job).ok().and_then(|job| job.into_model().ok()) else {
+        return false;
+    };
+    let Footprint { hosts, data, .. } = Footprint::of(&job);
+    !hosts.is_empty() || !data.is_empty()
+}
+
 /// Why a person should think again, if there is a reason.
 fn question(args: &JobRun, plan: &PlanResponse) -> Option<String> {
     let needs_consent = |mistake: &Mistake| {
-        Effect::named(&mistake.name).is_some_and(Effect::needs_consent)
-            && !args.strictness.accept.contains(&mistake.name)
+        Effect::named(&mistake.name).is_some_and(Effect::needs_consent) && !args.strictness.accepts(mistake)
     };
     let is_new = plan.job_modify_index == 0;
     match plan.stopped_in_vain {

@@ -4,7 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::footprint::{DataUse, Footprint, called_names};
+use api::footprint::{DataUse, Footprint, Use, called_names};
+use api::ingress;
 use model::Job;
 use model::job::data::Store;
 use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
@@ -33,10 +34,14 @@ pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> 
     }
     let live = Vec::from_iter(state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()));
     let groups: BTreeSet<&str> = live.iter().map(|alloc| alloc.task_group.as_str()).inserted();
+    // Only a node knows which host a tag with a variable asks for.
+    let mut tags =
+        ingress::services(job).flat_map(|service| &service.tags).filter_map(|tag| ingress::asked_host(tag));
+    let knows_hosts = tags.all(|host| !host.contains("${"));
     for (host, group) in before
         .hosts
         .iter()
-        .filter(|(host, group)| groups.contains(*group) && !after.hosts.contains_key(*host))
+        .filter(|(host, group)| knows_hosts && groups.contains(*group) && !after.hosts.contains_key(*host))
     {
         let why = format!("the running version serves the host {host:?}, and this one does not");
         found.push(Effect::DropsHost.mistake(group, &why));
@@ -46,11 +51,13 @@ pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> 
         .iter()
         .filter(|(name, group)| groups.contains(*group) && !after.services.contains_key(*name))
     {
-        // A sidecar goes with its service, and a service may have moved to another job.
-        let has_moved = state.services_named(&job.namespace, name).any(|service| service.job_id != job.id);
-        if !has_moved && !name.ends_with(model::mesh::SIDECAR_SUFFIX) {
+        // A sidecar goes with its service.
+        if !name.ends_with(model::mesh::SIDECAR_SUFFIX) {
+            let is_shared =
+                state.services_named(&job.namespace, name).any(|service| service.job_id != job.id);
+            let outcome = if is_shared { "reach another job's" } else { "fail" };
             let why = format!(
-                "the running version has the service {name:?}, and this one does not, so calls to it will fail"
+                "the running version has the service {name:?}, and this one does not, so calls to it will {outcome}"
             );
             found.push(Effect::DropsService.mistake(group, &why));
         }
@@ -77,7 +84,7 @@ fn has_run(state: &State, job: &Job) -> bool {
 fn lost_data(words: &str, before: &DataUse<'_>, after: Option<&DataUse<'_>>) -> Option<String> {
     let Some(after) = after else {
         return Some(format!(
-            "the present version writes to {words}, and this one does not, so it starts without that data"
+            "the present version writes to {words}, and this one does not. That data stays where it is"
         ));
     };
     let path = before.mounts.difference(&after.mounts).next()?;
@@ -100,9 +107,15 @@ pub(crate) fn overlaps(
         Comparison { state, caller, job, own: &own, before: &before, unplaced, found: Vec::new() };
     let mut called = BTreeMap::new();
     for group in &job.task_groups {
-        called.extend(called_names(group).into_iter().map(|name| (name, (group.name.as_str(), Vec::new()))));
+        // A short name of the job's own service means no other's.
+        let open = called_names(group)
+            .into_iter()
+            .filter(|(name, how)| *how == Use::Lookup || !own.services.contains_key(name));
+        for (name, _) in open {
+            let jobs = Vec::from_iter(own.services.contains_key(&name).then_some(job));
+            called.insert(name, (group.name.as_str(), jobs));
+        }
     }
-    called.retain(|name, _| !own.services.contains_key(name));
     let others =
         state.jobs().map(|(_, other, _)| other).filter(|other| other.parent_id.is_empty() && !job.stop);
     for other in others.filter(|other| (&other.namespace, &other.id) != (&job.namespace, &job.id)) {
@@ -114,9 +127,9 @@ pub(crate) fn overlaps(
     }
     for (name, (group, jobs)) in called {
         if let [first, second, ..] = jobs[..] {
-            let (first, second) = (comparison.name(first), comparison.name(second));
+            let (first, second, count) = (comparison.name(first), comparison.name(second), jobs.len());
             comparison.add(Effect::AmbiguousName, group, || {
-                format!("it names {name:?}, which is a service of {first} and of {second}, so a call may reach either")
+                format!("it calls {name:?}, which is a service of {count} jobs, such as {first} and {second}, and may reach any")
             });
         }
     }

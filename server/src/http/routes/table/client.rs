@@ -148,6 +148,11 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Answers 501, because pausing a task by hand is not built.
     ///
     /// - 501: Always.
+    Get "/v1/client/allocation/:alloc/pause" Session [Namespace(&[ReadJob])] => client::not_implemented(),
+        no_query().always_fails();
+    /// Answers 501, because pausing a task by hand is not built.
+    ///
+    /// - 501: Always.
     Put "/v1/client/allocation/:alloc/pause" Session [Namespace(&[SubmitJob, PauseAllocation])]
         => client::not_implemented(),
         no_query().always_fails();

@@ -13,16 +13,24 @@ flags! {
     pub(crate) struct Strictness {
         /// Fail if the job has a warning. Nothing is then submitted
         pub(crate) strict: bool,
-        /// Let warnings of this name pass, such as drops-host, which the warning has in brackets. May be repeated
+        /// Let warnings of this name pass, such as drops-host, which the warning has in brackets. Separate several with commas
         pub(crate) accept: Vec<String> = value("name"),
     }
 }
 
 impl Strictness {
+    pub(crate) fn accepts(&self, mistake: &Mistake) -> bool {
+        self.accepted().any(|name| name == mistake.name)
+    }
+
+    fn accepted(&self) -> impl Iterator<Item = &str> {
+        self.accept.iter().flat_map(|names| names.split(','))
+    }
+
     /// # Errors
     /// `-accept` has a name that no warning has.
     pub(crate) fn check_names(&self) -> Result<(), Failure> {
-        match self.accept.iter().find(|name| Effect::named(name).is_none()) {
+        match self.accepted().find(|name| Effect::named(name).is_none()) {
             Some(name) => Err(Failure::new(format!(
                 "No warning is named {name:?}. -accept takes: {}",
                 Effect::names().join(", ")
@@ -94,15 +102,14 @@ impl Warnings {
         warnings: &str,
         mistakes: &[Mistake],
     ) -> Result<(), Failure> {
-        let accepted = mistakes.iter().filter(|mistake| flags.accept.contains(&mistake.name));
+        let accepted = mistakes.iter().filter(|mistake| flags.accepts(mistake));
         let rest = accepted.fold(warnings.to_owned(), |rest, Mistake { text, .. }| {
             rest.replacen(&format!("\n* {}", text.trim_end()), "", 1)
         });
         // The first line counts them.
         let servers_warn = if rest == warnings { !rest.is_empty() } else { rest.trim_end().contains('\n') };
         if flags.strict && (self.has_printed || servers_warn) {
-            let is_open =
-                |mistake: &&Mistake| !mistake.name.is_empty() && !flags.accept.contains(&mistake.name);
+            let is_open = |mistake: &&Mistake| !mistake.name.is_empty() && !flags.accepts(mistake);
             let remedy = mistakes
                 .iter()
                 .find(is_open)
