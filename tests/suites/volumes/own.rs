@@ -240,3 +240,24 @@ async fn a_job_needs_the_permission_and_the_quota_for_its_volumes() {
     let (status, text) = run(all).await;
     assert!(status == 1 && text.contains("quota"), "{text}");
 }
+
+#[tokio::test]
+async fn only_a_token_that_may_mount_a_directory_gives_it_to_a_job() {
+    let mut site = Site::with_acls().await;
+    site.cluster.add_client("").unwrap();
+    site.cluster.await_ready_nodes(1).await.unwrap();
+    let node = site.list("/v1/nodes").await[0]["ID"].as_str().unwrap().to_owned();
+    let file = format!(
+        "type = \"host\"\nname = \"data\"\njob_id = \"db\"\nnode_id = \"{node:.8}\"\nhost_path = {:?}\n",
+        site.file("")
+    );
+    site.write("volume.hcl", &file);
+    let rules = "namespace \"default\" { capabilities = [\"host-volume-register\"] }";
+    site.put("/v1/acl/policy/team", json!({ "Name": "team", "Rules": rules })).await;
+    let token = site.put("/v1/acl/token", json!({ "Type": "client", "Policies": ["team"] })).await;
+    let line = format!("volume register -token={} volume.hcl", token["SecretID"].as_str().unwrap());
+    site.prints(&line, 1, "Permission denied").await;
+    let rules = format!("{rules}\nhost_volume \"default/db/data\" {{ policy = \"write\" }}");
+    site.put("/v1/acl/policy/team", json!({ "Name": "team", "Rules": rules })).await;
+    site.prints(&line, 0, "Registered host volume default/db/data").await;
+}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use acl::{Capability, Right};
+use acl::{Capability, Right, Scope};
 use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use http::{Method, StatusCode};
 use model::job::warnings::warnings_text;
@@ -111,6 +111,10 @@ async fn put(
     policy_override: bool,
 ) -> Result<Response, ApiError> {
     let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Refused)?;
+    // Its job needs no permission to mount it, and only `mkdir` is sure to make an empty directory.
+    if !volume.job_id.is_empty() && volume.plugin_id != MKDIR {
+        request.caller.require(Right::Named(Scope::HostVolume, &volume.name, Capability::MountReadwrite))?;
+    }
     app.state().check_quota_of_volume(&volume).map_err(ApiError::Refused)?;
     let warnings =
         warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
