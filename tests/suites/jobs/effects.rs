@@ -89,9 +89,9 @@ async fn a_plan_names_the_job_that_has_a_volume_a_host_a_service_or_a_port() {
     let text = explained(&site, "forge", "port 29802 belongs to the job wiki").await;
     assert!(!text.contains("<none>"), "{text}");
     assert!(!plan(&site, &stack("forge").changed()).await.contains("[shares-data]"));
-    let caller = service("report").with_on_task("env { URL = \"postgres://db:5432/shop\" }");
+    let caller = service("report").runs("psql postgres://db:5432/shop");
     assert!(plan(&site, &caller).await.contains("2 jobs, such as the job \"forge\" and the job \"wiki\""));
-    let looks_up = stack("wiki").with_on_task("env { URL = \"db.service.consul\" }");
+    let looks_up = stack("wiki").runs("psql -h db.service.consul");
     assert!(plan(&site, &looks_up).await.contains("[ambiguous-name]"));
     assert!(
         plan(&site, &service("forge"))
