@@ -128,6 +128,7 @@ impl World {
             self.register(job);
             self.release_claims(&id);
         }
+        self.purge_dead_nodes_after_restore();
     }
 
     /// Waits until no deployment runs by itself any more. Returns whether the cluster has become quiet too.

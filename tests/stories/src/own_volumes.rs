@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::node::{DynamicVolume, HostVolume};
 use model::{AllocId, Allocation, NodeId};
+use state::{Command, Operation};
 
 use crate::world::World;
 
@@ -54,8 +55,21 @@ impl World {
         own.for_each(|directory| directory.is_given_up = true);
         let on_machines =
             self.machines.iter().flat_map(|machine| machine.processes.values()).map(|process| &process.alloc);
-        let allocs = self.state.allocs().chain(on_machines).filter(|alloc| alloc.job_id == job);
+        let allocs = self.state.allocs().chain(on_machines).filter(|alloc| alloc.job.registered_id() == job);
         self.disks.released.extend(allocs.map(|alloc| alloc.id));
+    }
+
+    /// After a restore, no job gets a new volume until an operator has purged the nodes that will never report.
+    pub(crate) fn purge_dead_nodes_after_restore(&mut self) {
+        let is_late = |id: &NodeId| self.state.node(*id).is_some_and(|node| node.owes_inventory);
+        let late = Vec::from_iter(
+            self.machines.iter().filter(|machine| machine.dead).map(|machine| machine.id).filter(is_late),
+        );
+        let do_jobs_bring_volumes = self.state.jobs().any(|(_, job, _)| job.brings_volumes());
+        for node_id in late.into_iter().filter(|_| do_jobs_bring_volumes) {
+            let operation = Operation::PurgeNode { node_id, seed: self.seed() };
+            self.apply(Command::Operate { operation });
+        }
     }
 
     /// `node reclaim` has a machine offer the volumes that the servers know of its former node.
@@ -77,15 +91,17 @@ impl World {
     ) {
         let (node, machine) = (self.machines[at].id, self.machines[at].node.name.clone());
         let (key, is_given_up) = ((machine, name.clone()), self.disks.released.contains(&alloc.id));
+        // Periodic and dispatched runs have their parent's volumes.
+        let job = alloc.job.registered_id().to_owned();
         let subject = format!("{}@{}", alloc.name, key.0);
         // After a restore, the servers cannot know of a node that has not called them, or that an operator has purged.
         let is_known =
             |other: &Directory| self.state.takeover().is_none() || self.state.node(other.node).is_some();
         let has_its_own = self.disks.directories.values().any(|other| {
-            (&other.job, &other.purpose) == (&alloc.job_id, &purpose) && !other.is_given_up && is_known(other)
+            (&other.job, &other.purpose) == (&job, &purpose) && !other.is_given_up && is_known(other)
         });
         match self.disks.directories.get(&key) {
-            Some(found) if found.job != alloc.job_id => {
+            Some(found) if found.job != job => {
                 self.checker.broken(PROMISE, "a job gets another's volume", subject)
             }
             None if has_its_own && !is_given_up => {
@@ -93,9 +109,7 @@ impl World {
             }
             _ => {}
         }
-        self.disks
-            .directories
-            .insert(key, Directory { job: alloc.job_id.clone(), purpose, node, is_given_up });
+        self.disks.directories.insert(key, Directory { job, purpose, node, is_given_up });
         if !self.machines[at].node.dynamic_volumes.contains_key(&name) {
             let volume = DynamicVolume::brought(&name, alloc.create_time_ns)
                 .expect("the servers have named the volume");
