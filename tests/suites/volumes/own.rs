@@ -257,7 +257,7 @@ async fn only_a_token_that_may_mount_a_directory_gives_it_to_a_job() {
     let token = site.put("/v1/acl/token", json!({ "Type": "client", "Policies": ["team"] })).await;
     let line = format!("volume register -token={} volume.hcl", token["SecretID"].as_str().unwrap());
     site.prints(&line, 1, "Permission denied").await;
-    let rules = format!("{rules}\nhost_volume \"default/db/data\" {{ policy = \"write\" }}");
+    let rules = format!("{rules}\nhost_volume \"*data\" {{ policy = \"write\" }}");
     site.put("/v1/acl/policy/team", json!({ "Name": "team", "Rules": rules })).await;
     site.prints(&line, 0, "Registered host volume default/db/data").await;
 }
