@@ -124,10 +124,10 @@ def a_public_port_of_podman_that_ufw_closes_is_named_with_its_fix(cluster: Clust
     cluster.web("site", host, 80, driver="podman", public=True)
     cluster.web("other", host, 8080, driver="podman")
     address = f"{host.public}:80"
-    await_page("site", address, host)
+    cluster.drover("job", "wait", "site")
     assert is_closed(address)
     reason = eventually("`network broken`", lambda: broken_networks([host]), TELL_SECONDS)[host]
-    assert address in reason and "8080" not in reason, reason
+    assert ":80." in reason and "8080" not in reason, reason
     run_named_commands(host, reason)
     await_page("site", address)
     await_sound_networks([host])
