@@ -57,3 +57,14 @@ fn entries(about: About) -> impl Iterator<Item = (&'static str, &'static str)> {
 fn has(message: &str, phrases: &str) -> bool {
     phrases.split(" | ").any(|one| one.split(" … ").all(|part| message.contains(part)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_that_the_engine_refuses_gets_a_hint_also_if_the_message_is_cut() {
+        let hints = to("driver failed programming external connectivity: Bind for 172…", About::Allocation);
+        assert!(hints.concat().contains("another static port"), "{hints:?}");
+    }
+}
