@@ -8,7 +8,7 @@ from digests import Sources, is_among, is_product
 
 SCRIPT = ".ci/soak-stages"
 # No stage depends on these, unless it says that it reads them. A stage's own code counts through `Step.code`.
-UNREAD = (".ci", "bench", "docs", "*.md", "tests/soak", "tests/tiers.txt")
+UNREAD = (".ci", ".github", "bench", "docs", "*.md", "tests/soak", "tests/tiers.txt")
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ import signal
 import sys
 import textwrap
 
+import receipt
 import records
 from catalog import Catalog, Step
 from lanes import Builds, Lanes
@@ -121,7 +122,11 @@ def main() -> int:
     stages = chosen_stages(catalog, options)
     builds = Builds() if options.status else work(catalog, stages, options)
     # This ledger is a new one, because the sources may have changed meanwhile.
-    status = report(stages, Ledger(catalog, options.size, options.seed), builds)
+    ledger = Ledger(catalog, options.size, options.seed)
+    status = report(stages, ledger, builds)
+    if status == 0 and options.release and not options.words and options.size >= USUAL_SIZE:
+        receipt.write({stage.name: record for stage in stages if (record := ledger.current(stage))})
+        print(f"Commit {receipt.FILE}, which shows deploy/release that the soak has passed.")
     if not options.words and not options.release:
         names = " ".join(stage.name for stage in catalog.stages() if stage.is_for_release)
         print(f"A release also needs these, which --release adds: {names}")

@@ -1,6 +1,6 @@
 """Writes the licence notices of everything that is linked into the binary, and fails if one is missing.
 
-Usage: python3 deploy/packaging/notices.py DIRECTORY TARGET..., from the root of the repository
+Usage: python3 deploy/packaging/notices.py DIRECTORY drover|workstation, from the root of the repository
 
 It copies the crates' own files at any depth, because a manifest names neither the licence of bundled C code nor a
 NOTICE file. The folder `licenses` beside it has the notices of what the linker adds, as zig 0.13 ships them.
@@ -18,6 +18,11 @@ from typing import Any, NoReturn
 # A package of `cargo metadata`.
 Crate = dict[str, Any]
 
+# The packages of the two binaries, each with the targets for which a release has it.
+TARGETS = {
+    "drover": [f"{processor}-unknown-linux-{libc}" for processor in ("x86_64", "aarch64") for libc in ("gnu", "musl")],
+    "workstation": ["x86_64-apple-darwin", "aarch64-apple-darwin"],
+}
 NOTICE = re.compile(r"licen[cs]e|copying|copyright|notice|authors|patents", re.IGNORECASE)
 LICENCE = re.compile(r"licen[cs]e|copying", re.IGNORECASE)
 UNLINKED_FOLDERS = {"benches", "examples", "tests", ".github"}
@@ -42,9 +47,10 @@ def output_of(*command: str) -> str:
         fail(f"`{' '.join(command)}` failed")
 
 
-def linked_crates(targets: list[str]) -> list[Crate]:
+def linked_crates(package: str) -> list[Crate]:
+    targets = TARGETS[package]
     # Only `cargo tree` leaves out the features that the workspace's tests turn on.
-    options = ["--package=drover", "--edges=normal,no-proc-macro", "--prefix=none", "--color=never"]
+    options = [f"--package={package}", "--edges=normal,no-proc-macro", "--prefix=none", "--color=never"]
     tree = output_of("cargo", "tree", "--locked", *options, *(f"--target={target}" for target in targets))
     platforms = (f"--filter-platform={target}" for target in targets)
     metadata = json.loads(output_of("cargo", "metadata", "--locked", "--format-version=1", *platforms))
@@ -106,9 +112,9 @@ def notices_of_rust() -> Path:
 
 
 def main() -> None:
-    if len(sys.argv) < 3:
+    if len(sys.argv) != 3 or sys.argv[2] not in TARGETS:
         sys.exit(__doc__)
-    out, crates = Path(sys.argv[1]), linked_crates(sys.argv[2:])
+    out, crates = Path(sys.argv[1]), linked_crates(sys.argv[2])
     if not crates:
         fail("cargo names no library")
     shutil.copytree(Path(__file__).with_name("licenses"), out)

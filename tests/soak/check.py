@@ -34,6 +34,20 @@ class Soak(unittest.TestCase):
         self.expect(0, ALL, "--size", "61")
         self.expect(0, [])
 
+    def test_the_receipt_covers_only_the_sources_on_which_every_stage_has_passed(self) -> None:
+        def check() -> tuple[int, str]:
+            done = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
+            return done.returncode, done.stdout.strip()
+
+        self.expect(0, ["last"], "--release", "last")
+        self.expect(0, ALL)
+        self.expect(0, [], "--release", "--size", "1")
+        self.assertEqual(check(), (1, "there is no .ci/soak-receipt"))
+        self.expect(0, [], "--release")
+        self.assertEqual(check(), (0, ""))
+        self.checkout.write("docs/README.md", "a change")
+        self.assertEqual(check(), (1, "these stages have not passed on these sources: second"))
+
     def test_an_interrupted_soak_goes_on_with_the_same_seed(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
             with self.subTest(signal=number):

@@ -1,0 +1,91 @@
+# Publishes the release of a tag. docs/internals/releases.md has the steps before it.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+env:
+  DROVER_TAG: ${{ github.ref_name }}
+
+jobs:
+  ready:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: deploy/release --check
+
+  macos:
+    needs: ready
+    strategy:
+      matrix:
+        runner: [macos-15, macos-15-intel]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: cargo build --profile dist --locked --package workstation
+      - run: target/dist/drover-workstation version
+      - run: target/dist/drover-workstation job validate deploy/samples/web.nomad.hcl
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: ${{ matrix.runner }}
+          path: target/dist/drover-workstation
+
+  files:
+    needs: macos
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          path: target/macs
+      - run: .ci/on-github .ci/release-tools
+      - name: Write the release
+        env:
+          DROVER_DOWNLOADS: ${{ github.server_url }}/${{ github.repository }}/releases/download
+          SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+        run: |
+          options=()
+          for binary in target/macs/*/drover-workstation; do options+=(--macos "$binary"); done
+          if [ -n "$SIGNING_KEY" ]; then
+            printenv SIGNING_KEY >"$RUNNER_TEMP/key.pem"
+            options+=(--key "$RUNNER_TEMP/key.pem")
+          fi
+          unset SIGNING_KEY
+          .ci/on-github deploy/release "${options[@]}"
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: release
+          path: target/releases/v*/*
+
+  # Only this job may write, and it runs no code of the repository.
+  publish:
+    needs: files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: release
+      - env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          changelog=$GITHUB_SERVER_URL/$GH_REPO/blob/$DROVER_TAG/CHANGELOG.md
+          if [[ $DROVER_TAG == *-* ]]; then is_early=true; else is_early=false; fi
+          gh release create "$DROVER_TAG" --verify-tag --prerelease="$is_early" \
+            --notes "Read [the changelog]($changelog) before you upgrade." "$DROVER_TAG"/*

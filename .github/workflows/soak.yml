@@ -1,0 +1,49 @@
+# The long checks with new seeds, and those that need the internet.
+name: soak
+
+on:
+  schedule:
+    - cron: "17 2 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+          # The upgrades build the previous release.
+          fetch-depth: 0
+      # The status 3 says that stages were skipped or did not fit into the time. The output names them.
+      - run: .ci/on-github .ci/soak 300 || test $? = 3
+      - if: failure()
+        uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: logs
+          path: target/soak/*.log
+
+  # A job of its own, in which a skip fails.
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: .ci/on-github .ci/soak advisories
+      - if: failure()
+        run: cat target/soak/advisories.log
+
+  official-images:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: .ci/on-github .ci/official-images
