@@ -31,9 +31,18 @@ compare-nodes *arguments:
     deploy/quick-build
     python3 -B tests/compare/nodes.py {{arguments}}
 
+# Each field of each write, for Nomad and for Drover, in two namespaces and two regions.
+compare-writes *arguments:
+    deploy/quick-build
+    python3 -B tests/compare/write_fields.py {{arguments}}
+
 # The packages and the tarball of a release, in target/package.
 package *arguments:
     deploy/package {{arguments}}
+
+# All files of a release, in target/releases; docs/internals/releases.md has the steps.
+release *arguments:
+    deploy/release {{arguments}}
 
 # The shell blocks of the README and the guides, or of the pages that are named.
 manual *pages:
@@ -47,11 +56,11 @@ book *directory:
 image:
     deploy/docker/build-image
 
-# The benchmark suite; `--nomad PATH` compares.
+# The benchmark suite, on the build of the packages; `--nomad PATH` compares.
 bench *arguments:
-    .ci/optimized
+    cargo build --profile dist --locked
     cargo build --release --locked --package drover --package bench --bin bench
-    target/release/bench suite --bin "$(.ci/optimized)" {{arguments}}
+    target/release/bench suite --bin target/dist/drover {{arguments}}
 
 # The instructions of a registration, a read and an allocation; docs/internals/costs.md says how to record a change.
 instructions:

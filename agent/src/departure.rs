@@ -28,6 +28,14 @@ pub(super) async fn prepare(client: &ClientAgent, config: &Config, leaves: bool)
     // A drain leaves protected groups running, and the shutdown may have begun during it.
     if systemd::is_shutting_down().await {
         systemd::with_more_time(client.halt_tasks()).await;
+    } else if let allocations @ 1.. = client.stats().running
+        && !config.dev_mode
+    {
+        tracing::warn!(
+            allocations,
+            "the tasks run on without their agent; start it again before the machine shuts down, or they get no \
+             pre_stop and no stop in order"
+        );
     }
     // A drained machine may be deleted next, with all that its sinks lack.
     systemd::with_more_time(client.finish_shipping(deadline.saturating_sub(began.elapsed()))).await;

@@ -8,6 +8,8 @@ use thiserror::Error;
 pub enum AgentError {
     #[error("{0}")]
     Flag(String),
+    #[error("cannot start the agent again with the machine's new address: {0}")]
+    StartAgain(std::io::Error),
     #[error("Error loading configuration: {0}")]
     Load(#[from] config::ConfigError),
     #[error("{0}")]

@@ -18,6 +18,7 @@ mod look_ups;
 mod membership;
 mod memory;
 mod metric_sinks;
+mod new_address;
 mod nomad_state;
 mod origin;
 mod own_paths;
@@ -116,7 +117,23 @@ pub async fn run(flags: &Flags, console: Console) -> Result<(), AgentError> {
             "drain_on_shutdown needs leave_on_interrupt to act on SIGINT, which Drover's unit for systemd sends"
         );
     }
-    let reason = shutdown.triggered().await;
+    let reason = tokio::select! {
+        reason = shutdown.triggered() => Some(reason),
+        () = new_address::arrives(&config.follow_addresses) => None,
+    };
+    if let Some(reason) = reason {
+        end(running, config, reason).await;
+    } else {
+        shutdown.trigger(shutdown::Reason::Requested);
+        running.stop(false).await;
+    }
+    if let Ok(trace) = listening.await {
+        trace.shutdown().await;
+    }
+    if reason.is_none() { Err(AgentError::StartAgain(new_address::start_again())) } else { Ok(()) }
+}
+
+async fn end(running: Running, config: &config::Config, reason: shutdown::Reason) {
     systemd::tell(systemd::STOPPING);
     tracing::info!(?reason, "agent is shutting down");
     let leaves = match reason {
@@ -128,10 +145,6 @@ pub async fn run(flags: &Flags, console: Console) -> Result<(), AgentError> {
         departure::prepare(client, config, leaves).await;
     }
     running.stop(leaves).await;
-    if let Ok(trace) = listening.await {
-        trace.shutdown().await;
-    }
-    Ok(())
 }
 
 /// Stops the tasks that an earlier agent has left running.

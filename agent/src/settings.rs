@@ -31,6 +31,7 @@ pub(super) struct Settings {
 pub(super) fn load(flags: &Flags) -> Result<Settings, AgentError> {
     let loaded = config::load(&flags.config, flags.dev)?;
     let mut config = loaded.config;
+    let followed = config.follow_devices(&runtime::network::device_addresses());
     flags.overrides.clone().apply(&mut config);
     render_addresses_to_join(&mut config)?;
     config.render_consul_address()?;
@@ -41,7 +42,7 @@ pub(super) fn load(flags: &Flags) -> Result<Settings, AgentError> {
             loaded.newly_refused.join("\n")
         )));
     }
-    let mut warnings = loaded.warnings;
+    let mut warnings = [loaded.warnings, followed].concat();
     let kept =
         "an earlier release has made this agent's data, so the agent treats the key as that release did";
     warnings.extend(loaded.newly_refused.iter().map(|fault| format!("{fault}; {kept}")));

@@ -1,13 +1,13 @@
-//! A server's processor time for a read, an event and a registration, in alternating runs of two programs.
+//! A server's processor time for a read and an event, in alternating runs of two programs.
 
 use std::path::{Path, PathBuf};
 
 use futures::future::try_join_all;
 use tests::cluster::Cluster;
 
+use crate::cpu_time::{of_servers, until_idle};
 use crate::reading::fill;
 use crate::report::{Figure, short};
-use crate::swarm::cpu_of;
 use crate::wire::Wire;
 
 const CONNECTIONS: usize = 32;
@@ -15,9 +15,7 @@ const CONNECTIONS: usize = 32;
 const READS: usize = 2_000;
 const STREAMS: usize = 500;
 const EVENTS: usize = 100;
-const JOBS: usize = 10_000;
-const NAMES: [&str; 4] =
-    ["a read of one job", "the same with gzip", "an event on each of 500 streams", "a registration"];
+const NAMES: [&str; 3] = ["a read of one job", "the same with gzip", "an event on each of 500 streams"];
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Plan {
@@ -49,22 +47,16 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
 }
 
 /// In microseconds, in the order of [`NAMES`].
-async fn costs(bin: &Path) -> anyhow::Result<[f64; 4]> {
+async fn costs(bin: &Path) -> anyhow::Result<[f64; 3]> {
     let cluster = Cluster::start(bin, &std::env::temp_dir(), 1, 0).await?;
     let address = &cluster.address(0);
     fill(address, "read", 1).await?;
     // A new server makes an RSA key first.
-    until_idle(&cluster).await;
-    let registrations = async {
-        fill(address, "many", JOBS).await?;
-        until_idle(&cluster).await;
-        Ok(())
-    };
+    until_idle(&cluster).await?;
     Ok([
         cost(&cluster, CONNECTIONS * READS, read(address, false)).await?,
         cost(&cluster, CONNECTIONS * READS, read(address, true)).await?,
         cost(&cluster, STREAMS * EVENTS, stream(address)).await?,
-        cost(&cluster, JOBS, registrations).await?,
     ])
 }
 
@@ -73,19 +65,9 @@ async fn cost(
     count: usize,
     work: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<f64> {
-    let seconds = || cluster.pid(0).and_then(cpu_of).unwrap_or(f64::NAN);
-    let before = seconds();
+    let before = of_servers(cluster);
     work.await?;
-    Ok((seconds() - before) * 1e6 / count as f64)
-}
-
-/// Asking for pending evaluations would cost the server a third of what is measured, each time.
-async fn until_idle(cluster: &Cluster) {
-    let pause = async || {
-        tokio::time::sleep(std::time::Duration::from_millis(500)).await;
-        Ok(())
-    };
-    while cost(cluster, 1, pause()).await.is_ok_and(|microseconds| microseconds > 50_000.0) {}
+    Ok((of_servers(cluster) - before) * 1e6 / count as f64)
 }
 
 async fn read(address: &str, gzip: bool) -> anyhow::Result<()> {

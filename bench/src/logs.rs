@@ -60,7 +60,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let figure = Figure::rate(format!("lines of 100 bytes by {}", sink.0), rate, "/s");
         figures.push(
             figure
-                .beside(format!("{} for each second of the agent's CPU", short(LINES as f64 / used)))
+                .beside(format!("{} lines for each second of the agent's CPU", short(LINES as f64 / used)))
                 .beside(format!("a plain copy {}/s", short(limit))),
         );
     }
@@ -68,7 +68,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let (with, without) = tokio::try_join!(at_rest(with), at_rest(without))?;
     figures.push(
         Figure::cost("a sink for 200 silent tasks", with - without, "% of a core")
-            .beside(format!("the agent without it {}", short(without))),
+            .beside(format!("the agent without it {} % of a core", short(without))),
     );
     Ok(figures)
 }
@@ -87,7 +87,7 @@ async fn at_rest(cluster: Cluster) -> anyhow::Result<f64> {
 
 /// The processor time of the client agent.
 fn seconds(cluster: &Cluster) -> anyhow::Result<f64> {
-    cluster.pid(1).and_then(crate::swarm::cpu_of).ok_or_else(|| anyhow::anyhow!("the agent has ended"))
+    cluster.pid(1).and_then(crate::cpu_time::cpu_of).ok_or_else(|| anyhow::anyhow!("the agent has ended"))
 }
 
 /// Counts the lines on one connection, and answers if that is HTTP.

@@ -10,6 +10,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 mod acl;
 mod answers;
 mod counts;
+mod cpu_time;
 mod failover;
 mod latency;
 mod logs;
@@ -20,10 +21,12 @@ mod parse;
 mod picture;
 mod placing;
 mod policies;
+mod program;
 mod queue;
 mod reading;
 mod regions;
 mod register;
+mod registrations;
 mod relay;
 mod report;
 mod soak;
@@ -158,7 +161,9 @@ enum Benchmark {
     Logs(logs::Plan),
     /// The service mesh: latency, throughput and memory of two proxies, beside HAProxy and Consul.
     Mesh(mesh::Plan),
-    /// Answers: CPU time for reads, event streams and registrations, beside another build.
+    /// Registrations from end to end: the CPU time of whole servers and the rates, beside Nomad or another build.
+    Registrations(registrations::Plan),
+    /// Answers: CPU time for reads and event streams, beside another build.
     Answers(answers::Plan),
     /// Regions: the round trips of a request through another region, and the delay of replication.
     Regions(regions::Plan),
@@ -205,6 +210,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
+        Benchmark::Registrations(plan) => registrations::run(&plan, &mut report).await?,
         Benchmark::Answers(plan) => report.add(answers::run(&plan).await?),
         Benchmark::Mesh(plan) => report.add(mesh::run(&plan)?),
         Benchmark::Logs(plan) => report.add(logs::run(&plan).await?),

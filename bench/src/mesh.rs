@@ -44,14 +44,16 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let _open = (0..OPEN).map(|_| load::open(pair.entry)).collect::<Result<Vec<_>, _>>()?;
         added[at] = pair.private_mb() - idle[at];
     }
-    let beside = |figure: Figure, all: [f64; 3]| {
-        figure.beside(format!("HAProxy {}, Consul {}", short(all[1]), short(all[2])))
+    let beside = |figure: Figure, all: [f64; 3], unit: &str| {
+        figure
+            .beside(format!("HAProxy {} {unit}", short(all[1])))
+            .beside(format!("Consul {} {unit}", short(all[2])))
     };
-    let cost = |what: &str, all: [f64; 3], unit| beside(Figure::cost(what, all[0], unit), all);
+    let cost = |what: &str, all: [f64; 3], unit| beside(Figure::cost(what, all[0], unit), all, unit);
     let throughput = throughput.map(load::median);
     Ok(vec![
         cost("added to a round trip", latency.map(load::median), "µs"),
-        beside(Figure::rate("one connection", throughput[0], "MB/s"), throughput),
+        beside(Figure::rate("one connection", throughput[0], "MB/s"), throughput, "MB/s"),
         cost("a new connection and its first answer", opening.map(load::median), "µs"),
         cost("private memory of an idle proxy", idle, "MB"),
         cost("added by 1,000 open connections", added, "MB"),

@@ -85,11 +85,12 @@ impl Report {
 
 fn table(figures: &[(&str, Figure)]) -> String {
     let has_nomad = figures.iter().any(|(_, figure)| figure.against_nomad().is_some());
-    let head = match has_nomad {
-        true => "| what | Drover | Nomad | in the same run of Drover |\n|---|---|---|---|\n",
-        false => "| what | Drover | in the same run |\n|---|---|---|\n",
-    };
-    figures.iter().fold(head.to_owned(), |text, (_, figure)| text + &figure.line(has_nomad) + "\n")
+    let has_notes = figures.iter().any(|(_, figure)| figure.has_notes());
+    let notes = if has_nomad { "in the same run of Drover" } else { "in the same run" };
+    let columns = [Some("what"), Some("Drover"), has_nomad.then_some("Nomad"), has_notes.then_some(notes)];
+    let columns = Vec::from_iter(columns.into_iter().flatten());
+    let head = format!("| {} |\n|{}\n", columns.join(" | "), "---|".repeat(columns.len()));
+    figures.iter().fold(head, |text, (_, figure)| text + &figure.line(has_nomad, has_notes) + "\n")
 }
 
 #[cfg(test)]
@@ -116,8 +117,7 @@ mod tests {
         std::fs::write(&page, ["machine", "one", "both"].map(part).concat()).unwrap();
         report().put_tables(page.path()).unwrap();
         let text = std::fs::read_to_string(&page).unwrap();
-        for line in
-            ["Measured on: a disk.", "| a < b | 2500/s | 950/s | none failed |", "| alone | 1.00 s |  |"]
+        for line in ["Measured on: a disk.", "| a < b | 2500/s | 950/s | none failed |", "| alone | 1.00 s |"]
         {
             assert!(text.lines().any(|found| found == line), "{text}");
         }

@@ -1,7 +1,6 @@
 //! Runs the full suite, and compares Drover with Nomad where both can do the same work.
 
 mod idle;
-mod program;
 mod turn;
 
 use std::num::NonZeroUsize;
@@ -10,11 +9,12 @@ use std::time::Duration;
 
 use clap::Args;
 
-use self::program::Program;
+use crate::program::Program;
 use crate::report::{Figure, Report};
-use crate::{logs, machine, mesh, placing, swarm, tasks};
+use crate::{logs, machine, mesh, placing, registrations, swarm, tasks};
 
-const SECTIONS: [&str; 7] = ["servers", "agents", "scheduler", "mesh", "logs", "tasks", "many"];
+const SECTIONS: [&str; 8] =
+    ["servers", "registrations", "agents", "scheduler", "mesh", "logs", "tasks", "many"];
 
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
@@ -71,6 +71,10 @@ async fn measure(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     let (bin, dir) = (plan.bin.clone(), &plan.dir);
     match report.section {
         "servers" => servers(plan, report).await?,
+        "registrations" => {
+            let programs = registrations::Plan::of_suite(bin, plan.nomad.clone(), dir.clone(), plan.turns);
+            registrations::run(&programs, report).await?;
+        }
         "agents" => agents(plan, report).await?,
         "scheduler" => {
             report.add(placing::run(&[10_000], plan.allocs, Duration::from_secs(plan.seconds) / 5)?);

@@ -8,7 +8,7 @@ mod single;
 pub(crate) mod ui;
 mod watchers;
 
-pub(crate) use fleet::{Fleet, cpu_of, until};
+pub(crate) use fleet::{Fleet, until};
 pub(crate) use many::Plan as Many;
 
 use std::path::Path;

@@ -124,7 +124,7 @@ impl Bench {
             Figure::cost(named("memory of the machine for each, idle"), own_mb, "MB")
                 .beside(format!("bare {bare_mb:.1} MB")),
             Figure::cost(named("CPU for each, idle"), own_busy.max(0.0), "% of a core")
-                .beside(format!("bare {bare_busy:.3} %")),
+                .beside(format!("bare {bare_busy:.3} % of a core")),
         ])
     }
 

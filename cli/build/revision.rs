@@ -6,18 +6,21 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const ARCHIVED: &str = "commit.txt";
+const ARCHIVED: &str = "cli/commit.txt";
 
 pub(crate) fn pass() {
     println!("cargo::rerun-if-env-changed=DROVER_COMMIT");
+    // Both binaries have this script, and their packages lie at different depths.
+    let package = std::env::current_dir().unwrap_or_default();
+    let root = package.ancestors().find(|dir| dir.join(ARCHIVED).exists());
     let given = std::env::var("DROVER_COMMIT").ok().filter(|commit| !commit.is_empty());
-    let commit = given.or_else(of_checkout).or_else(of_archive);
+    let commit = given.or_else(|| of_checkout(root?)).or_else(|| of_archive(root?));
     println!("cargo::rustc-env=DROVER_REVISION={}", commit.as_deref().unwrap_or("unknown"));
 }
 
-fn of_checkout() -> Option<String> {
+fn of_checkout(root: &Path) -> Option<String> {
     // Sources that were unpacked inside another repository must not get that repository's commit.
-    if !Path::new("../.git").exists() {
+    if !root.join(".git").exists() {
         return None;
     }
     let commit = git(&["rev-parse", "HEAD"])?;
@@ -32,9 +35,9 @@ fn of_checkout() -> Option<String> {
     Some(commit)
 }
 
-fn of_archive() -> Option<String> {
-    let text = std::fs::read_to_string(ARCHIVED).ok()?;
-    println!("cargo::rerun-if-changed={ARCHIVED}");
+fn of_archive(root: &Path) -> Option<String> {
+    let text = std::fs::read_to_string(root.join(ARCHIVED)).ok()?;
+    println!("cargo::rerun-if-changed={}", root.join(ARCHIVED).display());
     let commit = text.trim();
     commit.bytes().all(|byte| byte.is_ascii_hexdigit()).then(|| commit.to_owned())
 }

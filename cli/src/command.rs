@@ -5,7 +5,6 @@ pub(crate) mod agent;
 mod reference;
 #[cfg(test)]
 mod tests;
-mod version;
 
 use commands::command::Supplied;
 use commands::definition::Command;
@@ -13,11 +12,11 @@ use commands::definition::Command;
 pub(crate) fn root() -> Command {
     commands::command::root(Supplied {
         agent: agent::command(),
-        version: version::command(),
+        revision: env!("DROVER_REVISION"),
         demo: demo::command(),
-        cluster: machine::cluster::command(),
-        config: machine::config::command(),
-        import: import::command(::agent::client_errors),
-        operator_snapshot: machine::snapshot::command(),
+        cluster_setup: machine::cluster::commands(),
+        config_validate: machine::config_validate::command(),
+        import: import::command(Some(::agent::client_errors)),
+        operator_snapshot: backups::command(),
     })
 }

@@ -1,4 +1,4 @@
-//! The program `drover`: it hands its words to the agent, or to a command of `commands`, `machine`, `import` or `demo`.
+//! The program `drover`: it hands its words to the agent, or to a command of `commands`, `machine`, `backups`, `import` or `demo`.
 
 mod command;
 mod counts;

@@ -66,6 +66,7 @@ mod task {
     pub(crate) mod halt;
     pub(crate) mod hook;
     pub(crate) mod identities;
+    pub(crate) mod ingress;
     pub(crate) mod interpolate;
     mod kept;
     #[cfg(test)]
@@ -89,6 +90,7 @@ mod task {
     pub(crate) mod templates;
     pub(crate) mod vault_token;
     pub(crate) mod volumes;
+    pub(crate) mod warnings;
 }
 
 /// One allocation with its services and checks, and the set of them.

@@ -7,9 +7,9 @@ groups:
       - alert: DroverJobNeedsAttention
         expr: |
           max without (instance, host, state, stalled) (
-            nomad_attention_job{parent_id=""}
+            nomad_attention_job{parent_id="",state!="maintenance"}
             unless on (namespace, job) nomad_attention_ending
-            or last_over_time(nomad_attention_job{parent_id=""}[2m])
+            or last_over_time(nomad_attention_job{parent_id="",state!="maintenance"}[2m])
             and on () absent(nomad_attention_items)
           )
         for: 5m
@@ -31,9 +31,9 @@ groups:
       - alert: DroverNodeUnreachable
         expr: |
           max by (node) (
-            nomad_attention_node{state=~"down|disconnected"}
+            nomad_attention_node{state=~"down|disconnected",kind!="maintenance"}
             unless on (node_id) nomad_attention_ending
-            or last_over_time(nomad_attention_node{state=~"down|disconnected"}[2m])
+            or last_over_time(nomad_attention_node{state=~"down|disconnected",kind!="maintenance"}[2m])
             and on () absent(nomad_attention_items)
           )
         for: 5m
@@ -55,9 +55,9 @@ groups:
       - alert: DroverNodeIsImpaired
         expr: |
           max by (node, kind) (
-            nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}
+            nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|link down|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}
             unless on (node_id) nomad_attention_ending
-            or last_over_time(nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}[2m])
+            or last_over_time(nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|link down|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}[2m])
             and on () absent(nomad_attention_items)
           )
         for: 5m
@@ -86,12 +86,23 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Volume {{ $labels.volume }} waits; `drover volume status` says why.
+      - alert: DroverHostNeedsAttention
+        expr: |
+          max by (namespace, name) (
+            nomad_attention_host
+            or last_over_time(nomad_attention_host[2m])
+            and on () absent(nomad_attention_items)
+          )
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Host {{ $labels.name }} in {{ $labels.namespace }} needs attention; `drover ingress status` says why.
       - alert: DroverClusterNeedsAttention
         expr: |
           max by (kind) (
-            nomad_attention_items{kind!~"job|node|volume"}
+            nomad_attention_items{kind!~"job|node|volume|host"}
             unless on (kind) nomad_attention_ending
-            or last_over_time(nomad_attention_items{kind!~"job|node|volume"}[2m])
+            or last_over_time(nomad_attention_items{kind!~"job|node|volume|host"}[2m])
             and on () absent(nomad_attention_items)
           ) > 0
         for: 5m

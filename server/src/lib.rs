@@ -28,7 +28,6 @@ pub use crate::http::pipeline::throttle::Throttle;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
 pub use crate::options::{HttpOptions, Listeners, ReloadRequest, StartError};
 pub use app::App;
-pub use app::keys::keystore::snapshot_key::SnapshotKey;
 pub use app::options::{LocalAgent, Options};
 pub use app::requests::answer_memory::{Account, AnswerMemory, Purpose};
 pub use app::requests::team::Team;
@@ -37,9 +36,7 @@ pub use app::{Limits, SearchLimits};
 pub use controllers::gc::Thresholds;
 pub use controllers::heartbeat::HeartbeatTimes;
 pub use controllers::root_keys::KeyTimes;
-pub use raft::{
-    Options as RaftOptions, SnapshotArchive, SnapshotError, SnapshotInfo, TableInfo as SnapshotTable,
-};
+pub use raft::Options as RaftOptions;
 
 /// Connections that may wait to be accepted. The kernel's own limit may be lower.
 const BACKLOG: u32 = 4_096;

@@ -65,6 +65,35 @@ tests:
           - exp_labels: { namespace: shop, volume: data, severity: critical }
             exp_annotations:
               summary: Volume data waits; `drover volume status` says why.
+  # Another kind does not begin the five minutes again, and the host raises no second alert for the cluster.
+  - interval: 1m
+    input_series:
+      - series: nomad_attention_host{namespace="shop", name="shop.example.com", kind="order failed"}
+        values: _x10 1x2 stale
+      - series: nomad_attention_host{namespace="shop", name="shop.example.com", kind="bad certificate"}
+        values: _x13 1x60
+      - series: nomad_attention_items{kind="host"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: DroverHostNeedsAttention, eval_time: 14m }
+      - alertname: DroverHostNeedsAttention
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { namespace: shop, name: shop.example.com, severity: critical }
+            exp_annotations:
+              summary: Host shop.example.com in shop needs attention; `drover ingress status` says why.
+      - { alertname: DroverClusterNeedsAttention, eval_time: 20m }
+  - interval: 1m
+    input_series:
+      - series: nomad_attention_items{kind="ingress"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - alertname: DroverClusterNeedsAttention
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { kind: ingress, severity: critical }
+            exp_annotations:
+              summary: Something is wrong with the ingress; `drover operator attention` says what.
   - interval: 1m
     input_series:
       - series: nomad_attention_items{kind="backup"}

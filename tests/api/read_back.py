@@ -163,6 +163,9 @@ def run(client, random, size):
                 continue
             accepted += 1
             missing = list(filter(counts, lost(body, read(), is_job)))
+            if path[-1:] == ("Create",):
+                # The servers put the namespace and the job before the name of a volume that the job brings.
+                missing = [field for field in missing if not field.endswith(".Source")]
             for field in missing:
                 client.fault(f"{route}: {field} is not read back", f"after {path} = {new}"[:120])
             has_changed = not missing and any(lost(body, stored, True))

@@ -2,6 +2,7 @@
 
 import json
 import re
+from typing import Any
 
 from blocks import JOB, Seconds
 
@@ -23,7 +24,7 @@ def draw(random, name, kind=None, odd=None):
     return dict(job, ID=name, Type=kind), "\n".join([f'job "{name}" {{', f'type = "{kind}"', *lines, "}", ""])
 
 
-def plain(name, kind="batch", count=1, **more):
+def plain(name: str, kind: str = "batch", count: int = 1, **more: Any) -> dict[str, Any]:
     """A job with one task that prints a line and waits."""
     config = {"command": "/bin/sh", "args": ["-c", "echo up; exec sleep 120"]}
     task = {"Name": "t", "Driver": "raw_exec", "Config": config, "Resources": {"CPU": 20, "MemoryMB": 32}}

@@ -3,12 +3,22 @@
 import json
 import time
 import urllib.parse
+from collections.abc import Mapping
+from typing import Any
 
 from rig.wait import within
 
 
 class Diverged(Exception):
     """One agent took a write that the other refused. Later steps of the episode would only repeat that."""
+
+
+def filled(value: Any, own: Mapping[str, Any]) -> Any:
+    """The value with each `@name@` replaced by `own[name]`, which keeps its type if it is a whole text."""
+    text = json.dumps(value)
+    for name, one in own.items():
+        text = text.replace(f'"@{name}@"', json.dumps(one)).replace(f"@{name}@", str(one))
+    return json.loads(text)
 
 
 class Pair:
@@ -35,12 +45,6 @@ class Pair:
             except (LookupError, TypeError):
                 own[name] = 0
 
-    def filled(self, side, value):
-        text = json.dumps(value)
-        for name, own in self.own[side].items():
-            text = text.replace(f'"@{name}@"', json.dumps(own)).replace(f"@{name}@", str(own))
-        return json.loads(text)
-
     def target(self, path, query):
         return path + "?" + urllib.parse.urlencode({"namespace": self.namespace, **query}, safe="@")
 
@@ -53,7 +57,7 @@ class Pair:
     def ask(self, method, route, name="", body=None, **query):
         """Compares a request, and returns Nomad's answer. `name` takes the place of `{}` in the route."""
         step = [method, self.target(route.format(name), query), body]
-        answers = [agent.answer(*self.filled(side, step)) for side, agent in enumerate(self.agents)]
+        answers = [agent.answer(*filled(step, self.own[side])) for side, agent in enumerate(self.agents)]
         for own, answer in zip(self.own, answers, strict=True):
             own["next"] = urllib.parse.quote(answer["next"] or "")
         self.tally.note("requests", f"{method} {route}", self.number, step, *answers)
@@ -64,7 +68,7 @@ class Pair:
         """Compares a command line, and returns what Nomad's did."""
         step = [*command.split(), *(part for word in words for part in ([word] if isinstance(word, str) else word))]
         answers = [
-            agent.run(program, [str(word) for word in self.filled(side, step)], self.namespace, stdin)
+            agent.run(program, [str(word) for word in filled(step, self.own[side])], self.namespace, stdin)
             for side, (agent, program) in enumerate(zip(self.agents, self.programs, strict=True))
         ]
         kind = "nomad command lines" if self.programs[0] == self.programs[1] else "drover command lines"

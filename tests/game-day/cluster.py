@@ -1,4 +1,4 @@
-"""Sets up one shop, and plays the steps that run.py names on standard input. Usage: cluster.py DROVER SHAPE FOLDER
+"""Sets up both sites, and plays the steps that run.py names on standard input. Usage: cluster.py DROVER SHAPE FOLDER
 
 Each result is a line of JSON on standard output. What has happened goes to standard error, and the logs to FOLDER.
 """
@@ -25,11 +25,15 @@ def keep_evidence(shop: Shop, folder: Path) -> None:
     for host in shop.hosts:
         for log in host.dir.glob("*.log"):
             shutil.copy(log, folder / f"{host.name}.{log.name}")
+        if host.is_on:
+            with suppress(OSError):
+                (folder / f"{host.name}.iptables").write_text(host.run("iptables-save"))
         # The disk may have failed.
         with suppress(OSError):
             for log in host.path(DATA).glob("alloc/*/alloc/logs/*.std???.0"):
                 shutil.copy(log, folder / f"{host.name}.{log.parents[2].name[:8]}.{log.name}")
-    print(shop.attempt("timeout 10 drover job explain shop").stdout)
+    for job in ("shop", *sorted(job for visitor in shop.visitors for job in visitor.jobs)):
+        print(shop.attempt(f"timeout 10 drover job explain {job}").stdout)
     allocations = shop.attempt("timeout 10 drover operator api -X GET '/v1/allocations?namespace=*'")
     (folder / "allocations.json").write_text(allocations.stdout)
 

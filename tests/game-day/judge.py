@@ -1,4 +1,4 @@
-"""Plays one step, or two at once, and judges the site by the five rules of docs/internals/game-day.md."""
+"""Plays one step, or two at once, and judges both sites by the five rules of docs/internals/game-day.md."""
 
 import json
 import threading
@@ -13,18 +13,18 @@ from rig.host import DATA
 from report import Result
 from rig.sink import Line
 from rig.wait import eventually, within
+from second_site import REDIS
 from shop import POSTGRES, Shop, note
 from step import Place, Step
-from visitor import Request
+from visitor import Request, Visitor
 
 TELL_SECONDS = 90
 # Failures that are further apart belong to different outages.
 GAP_SECONDS = 15
-# An accident lasts until the operator must have been told, or until the visitor has been served for this long.
+# An accident lasts until the operator must have been told, or until each visitor has been served for this long.
 HARMLESS_SECONDS = 45
 LONGEST_ACCIDENT_SECONDS = 240
 RECOVER_SECONDS = 180
-GOOD_REQUESTS = 20
 # A crash loop is over after three minutes at most, and a condition ends after a good minute.
 CLEAR_SECONDS = 270
 SHIP_SECONDS = 120
@@ -60,7 +60,7 @@ def outages(requests: list[Request]) -> list[tuple[float, float]]:
 class Judge:
     def __init__(self, shop: Shop) -> None:
         self.shop = shop
-        self.visitor = shop.visitor
+        self.visitors = shop.visitors
         self.looks = [self._look()]
         self.saw_two_primaries = False
         threading.Thread(target=self._watch, daemon=True).start()
@@ -74,24 +74,25 @@ class Judge:
         return Look(time.monotonic(), conditions, self.shop.monitor.alerts())
 
     def _watch(self) -> None:
-        noted = 0
+        noted: Counter[str] = Counter()
         while True:
             time.sleep(LOOK_SECONDS)
             look = self._look()
             if str(look) != str(self.looks[-1]):
                 note(f"operator: {look} {[item['Reason'] for item in self._listed if look.conditions]}")
             self.looks.append(look)
-            self.saw_two_primaries |= self._primaries() > self.shop.databases
-            requests = self.visitor.requests[noted:]
-            noted += len(requests)
-            if errors := [request.error for request in requests if request.error]:
-                note(f"visitor: {len(errors)} of {len(requests)} failed: {errors[0]}")
+            self.saw_two_primaries |= self._primaries(POSTGRES) > self.shop.databases or self._primaries(REDIS) > 1
+            for visitor in self.visitors:
+                requests = visitor.requests[noted[visitor.name] :]
+                noted[visitor.name] += len(requests)
+                if errors := [request.error for request in requests if request.error]:
+                    note(f"{visitor.name}: {len(errors)} of {len(requests)} failed: {errors[0]}")
 
-    def _primaries(self) -> int:
+    def _primaries(self, pattern: str) -> int:
         """A child has its parent's command line for a moment, so this counts their PID namespaces."""
         found = set()
         for host in self.shop.hosts:
-            for process in host.task_processes(POSTGRES):
+            for process in host.task_processes(pattern):
                 with suppress(OSError):
                     found.add(Path(f"/proc/{process}/ns/pid").readlink())
         return len(found)
@@ -107,21 +108,27 @@ class Judge:
         else:
             note("the step is over")
             self._judge_ending(result)
-        if self.visitor.lost:
-            result.breaches["keep"] = f"acknowledged rows are lost: {sorted(self.visitor.lost)[:10]}"
         if self.saw_two_primaries:
             result.breaches["keep"] = "two primaries have run at once"
-        requests = self.visitor.since(began)
         looks = [look for look in self.looks if look.at >= began]
-        result.requests = len(requests)
-        result.failed = sum(bool(request.error) for request in requests)
         result.told_after = next((look.at - began for look in looks if look.tells_of(culprits)), None)
         if all(step.is_chore for step in steps):
-            self._judge_chore(result, requests, looks)
+            self._judge_chore(result, began, looks)
+        for visitor in self.visitors:
+            self._judge_visits(result, visitor, began, culprits)
+
+    def _judge_visits(self, result: Result, visitor: Visitor, began: float, culprits: set[str]) -> None:
+        requests = visitor.since(began)
+        result.failed[visitor.name] = f"{sum(bool(request.error) for request in requests)}/{len(requests)}"
+        if visitor.lost:
+            result.breaches["keep"] = f"the {visitor.name} has lost acknowledged rows: {sorted(visitor.lost)[:10]}"
+        # A condition of the shop says nothing about the second site.
+        if visitor.jobs:
+            culprits = culprits - {"shop"} | visitor.jobs
         for start, end in outages(requests):
-            due = next((look for look in looks if start + TELL_SECONDS <= look.at <= end), None)
+            due = next((look for look in self.looks if start + TELL_SECONDS <= look.at <= end), None)
             if due and not due.tells_of(culprits):
-                result.breaches["tell"] = f"after {TELL_SECONDS} s of failed requests: {due}"
+                result.breaches["tell"] = f"after {TELL_SECONDS} s of failed requests to the {visitor.name}: {due}"
 
     def _act(self, steps: list[Step], culprits: set[str]) -> None:
         """Adds the machines at fault to `culprits`. An accident can yield further ids."""
@@ -143,29 +150,42 @@ class Judge:
                 note("the cause is removed")
 
     def _has_lasted(self, began: float, caused: float) -> bool:
-        start, end = (outages(self.visitor.since(began)) or [(caused, caused)])[-1]
-        was_judged = any(start + TELL_SECONDS <= look.at <= end for look in self.looks)
-        return was_judged or self.visitor.requests[-1].ended - max(end, caused) > HARMLESS_SECONDS
+        def has_seen_enough(visitor: Visitor) -> bool:
+            start, end = (outages(visitor.since(began)) or [(caused, caused)])[-1]
+            was_judged = any(start + TELL_SECONDS <= look.at <= end for look in self.looks)
+            return was_judged or visitor.requests[-1].ended - max(end, caused) > HARMLESS_SECONDS
 
-    def _judge_chore(self, result: Result, requests: list[Request], looks: list[Look]) -> None:
-        def is_excused(began: float, ended: float) -> bool:
-            return any(began <= end and start <= ended for start, end in self.shop.database_restarts)
+        return all(map(has_seen_enough, self.visitors))
 
-        errors = [one.error for one in requests if one.error and not is_excused(one.began, one.ended)]
-        alerts = {alert for look in looks if not is_excused(look.at, look.at) for alert in look.alerts}
+    def _judge_chore(self, result: Result, began: float, looks: list[Look]) -> None:
+        errors = [
+            f"{visitor.name}: {request.error}"
+            for visitor in self.visitors
+            for request in visitor.since(began)
+            if request.error and not visitor.is_excused(request.began, request.ended)
+        ]
+        counted = [look for look in looks if not any(one.is_excused(look.at, look.at) for one in self.visitors)]
+        alerts = {alert for look in counted for alert in look.alerts}
         errors += [f"{name} has fired" for name, state in alerts if state == "firing"]
         if errors:
             result.breaches["quiet"] = f"{errors[0]} ({len(errors)} in all)"
 
     def _judge_ending(self, result: Result) -> None:
         undone = time.monotonic()
-        if not within(RECOVER_SECONDS, lambda: self._is_served(undone)):
-            errors = [request.error for request in self.visitor.requests[-GOOD_REQUESTS:] if request.error]
-            result.breaches["recover"] = errors[-1] if errors else "a machine accepts no connection"
+        unserved = list(self.visitors)
+
+        def are_all_served() -> bool:
+            unserved[:] = [visitor for visitor in self.visitors if not visitor.is_served(undone)]
+            return not unserved
+
+        if not within(RECOVER_SECONDS, are_all_served):
+            errors = unserved[0].errors_since(time.monotonic() - 2 * GAP_SECONDS) or ["a machine does not serve"]
+            result.breaches["recover"] = f"{unserved[0].name}: {errors[-1]}"
             return
         if not within(CLEAR_SECONDS, self.is_calm):
             result.breaches["clear"] = str(self.looks[-1])
-        troubles = [one.ended for one in self.visitor.since(undone) if one.error or one.was_diverted]
+        requests = [request for visitor in self.visitors for request in visitor.since(undone)]
+        troubles = [request.ended for request in requests if request.error or request.was_diverted]
         result.recovered_after = max(troubles, default=undone) - undone
         written = eventually("the log files", self._lines_on_disks)
         if not within(SHIP_SECONDS, lambda: not self._unshipped(written)):
@@ -180,10 +200,6 @@ class Judge:
             return any(line._replace(text=line.text[start:]) in received for start in range(1, len(line.text)))
 
         return [line for line in written - received if not follows_a_cut(line)]
-
-    def _is_served(self, since: float) -> bool:
-        last = self.visitor.since(since)[-GOOD_REQUESTS:]
-        return len(last) == GOOD_REQUESTS and not any(request.error or request.was_diverted for request in last)
 
     def is_calm(self) -> bool:
         """Several looks count, because an alert comes a scrape later than its condition."""

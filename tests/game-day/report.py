@@ -5,8 +5,9 @@ from pathlib import Path
 
 from step import STEPS
 
-ROW = "{:<52} {:<8} {:<6} {:>9} {:>6} {:>9}  {}"
-HEADING = ROW.format("step", "kind", "driver", "failed", "told", "recovered", "result")
+ROW = "{:<52} {:<8} {:<6} {:>9} {:>9} {:>9} {:>6} {:>9}  {}"
+VISITORS = ("shop", "quorum", "queue")
+HEADING = ROW.format("step", "kind", "driver", *VISITORS, "told", "recovered", "result")
 
 
 def known_failures() -> dict[str, set[str]]:
@@ -20,8 +21,8 @@ class Result:
     # Two steps at once are joined by a plus sign.
     name: str
     driver: str
-    requests: int = 0
-    failed: int = 0
+    # How many of each visitor's requests have failed, such as 3/120.
+    failed: dict[str, str] = field(default_factory=dict)
     told_after: float | None = None
     recovered_after: float | None = None
     # What has happened, for each broken rule. `step` means that a command or an expectation of the step has failed.
@@ -40,6 +41,7 @@ class Result:
     def __str__(self) -> str:
         kind = "chore" if all(STEPS[name].is_chore for name in self.name.split("+")) else "accident"
         times = ["-" if seconds is None else f"{seconds:.0f} s" for seconds in (self.told_after, self.recovered_after)]
-        row = ROW.format(self.name, kind, self.driver, f"{self.failed}/{self.requests}", *times, self.verdict())
+        failed = [self.failed.get(visitor, "-") for visitor in VISITORS]
+        row = ROW.format(self.name, kind, self.driver, *failed, *times, self.verdict())
         details = [f"    {rule}: {' '.join(text.split())[:500]}" for rule, text in self.breaches.items()]
         return "\n".join([row, *details])

@@ -1,4 +1,4 @@
-"""Puts the example shop through chores and accidents, and judges it from outside. See docs/internals/game-day.md."""
+"""Puts two example sites through chores and accidents, and judges them from outside. See docs/internals/game-day.md."""
 
 import argparse
 import itertools

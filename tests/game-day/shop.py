@@ -1,4 +1,4 @@
-"""The example shop on three machines, as its two guides leave it, and the workstation of its operator."""
+"""The example shop on three machines, as its two guides leave it, the second site, and the workstation."""
 
 import itertools
 import json
@@ -8,12 +8,13 @@ import secrets
 import shutil
 import subprocess
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
 
 from monitor import Monitor, targets_up
+from rig.clustered import IMAGES, install_clustered, load_clustered
 from rig.fleet import Fleet
 from rig.host import Host
 from rig.images import BINARIES, install_binaries, load_ingress
@@ -23,18 +24,21 @@ from rig.postgres import install_entrypoint, load_postgres
 from rig.shape import PRIVATE, Shape
 from rig.sink import Sink
 from rig.wait import eventually
-from visitor import HOST, Visitor
+from second_site import SecondSite
+from visitor import HOST, ShopVisitor, Visitor
 
 ROOT = Path(__file__).resolve().parents[2]
 JOB = "shop.mesh.nomad.hcl"
 DATABASE, DUMPS = "default/shop/data", "default/dump/dumps"
 POLICY = 'namespace "default" { variables { path "nomad/jobs/shop" { capabilities = ["read"] } } }'
-# All that differs in the example's files on machines without Docker.
+# All that differs in the examples' files on machines without Docker.
 FOR_EXEC = {
     '"docker"': '"exec"',
     'image = "postgres:17"': 'command = "docker-entrypoint.sh"',
     'image = "prom/prometheus:v3.5.5"': 'command = "prometheus"',
+    "image   = var.image": "",
     'ports = ["http"]': "",
+    **{f'image   = "{image}"': "" for image in IMAGES},
 }
 # These match the command lines or the control groups of the tasks' processes.
 POSTGRES = "^postgres\0-h"
@@ -64,14 +68,19 @@ class Shop:
         self.driver = driver_of(shape)
         self.home = scratch / "home"
         shutil.copytree(ROOT / "deploy/examples/shop", self.home)
+        shutil.copytree(ROOT / "deploy/examples/clustered", self.home, dirs_exist_ok=True)
         shutil.copy(ROOT / "deploy/prometheus/alerts.yml", self.home)
         if self.driver == "exec":
             for file, (old, new) in itertools.product(self.home.glob("*.hcl"), FOR_EXEC.items()):
                 file.write_text(file.read_text().replace(old, new))
         self.pebble = Pebble(scratch)
-        self.visitor = Visitor(self.pebble.trust())
-        install_binaries(["traefik", "lego", "prometheus"])
+        self.visitor = ShopVisitor(self.pebble.trust())
+        self.second = SecondSite(self)
+        self.visitors = [self.visitor, self.second.quorum, self.second.queue]
+        install_binaries(["traefik", "prometheus"])
         self.fleet = Fleet(scratch, drover, shape, root)
+        if self.driver == "exec":
+            install_clustered(scratch)
         self.env = self.fleet.env = install_entrypoint(BINARIES, root)
         if engine := shutil.which("dockerd"):
             self.env["PATH"] += f":{Path(engine).parent}"
@@ -81,7 +90,6 @@ class Shop:
         self.members: list[Host] = []
         self.releases = 0
         self.databases = 1
-        self.database_restarts: list[tuple[float, float]] = []
 
     def open(self) -> None:
         first = self.new_host()
@@ -93,6 +101,7 @@ class Shop:
         for _ in range(2):
             self.join(self.new_host(), "both")
         self.publish(self.members)
+        self.second.start_members()
         self.set_up_ingress()
         self.put_password("default")
         self.sh("drover intention create -deny '*' '*'; drover intention create shop-web shop-db")
@@ -101,11 +110,13 @@ class Shop:
             self.sh(f"drover intention create shop-{job} shop-db")
         self.deploy()
         self.sh("drover job run -var mesh=shop dump.nomad.hcl; drover job periodic force dump")
+        eventually("the volume of the dumps", lambda: DUMPS in str(self.get("/v1/volumes?type=host")))
+        self.second.open()
         self.await_serving()
-        eventually("the volume of the dumps", lambda: len(self.get("/v1/volumes?type=host")) == 2)
         eventually("three scraped machines", lambda: targets_up(self.monitor.api) == 3)
-        self.visitor.start()
-        eventually("the first row", lambda: self.visitor.acknowledged)
+        for visitor in self.visitors:
+            visitor.start()
+        eventually("the first rows", lambda: all(visitor.acknowledged for visitor in self.visitors))
 
     def new_host(self) -> Host:
         host = self.fleet.add(len(self.hosts) + 1)
@@ -113,6 +124,7 @@ class Shop:
         if self.driver == "docker":
             load_ingress([host], self.scratch)
             load_postgres([host], self.scratch)
+            load_clustered([host], self.scratch)
         return host
 
     def join(self, host: Host, role: str) -> None:
@@ -126,6 +138,13 @@ class Shop:
         self.sh(f"drover cluster remove {host.name}")
         self.members.remove(host)
         host.drover("cluster", "reset", "-yes")
+        self._follow_members()
+
+    def give_up(self, host: Host) -> None:
+        """Removes a machine that is off for good."""
+        self.members.remove(host)
+        self.publish(self.members)
+        self.sh(f"drover cluster remove -force {host.name}")
         self._follow_members()
 
     def _follow_members(self) -> None:
@@ -174,6 +193,15 @@ class Shop:
         except ValueError:
             raise Failed(f"GET {path}: {done.stdout}{done.stderr}") from None
 
+    def attention(self) -> list[Any]:
+        return json.loads(self.attempt("drover operator attention -json").stdout)["Items"]
+
+    def expect_condition(self, subject: str, kind: str, words: str) -> None:
+        """The subject of that id must have this condition now, with these words in its reason."""
+        listed = [one for item in self.attention() if item["ID"] == subject for one in (item, *item["Others"])]
+        found = any(one["Kind"] == kind and words in one["Reason"] for one in listed)
+        assert found, f"{subject} is not listed as {kind} with {words}: {listed}"
+
     def edited(self, file: str, *edits: Edit) -> str:
         text = (self.home / file).read_text()
         for old, new in edits:
@@ -214,6 +242,11 @@ class Shop:
         assert found, "both instances of the application run on the database's machine"
         return found[0]
 
+    def host_without_single_data(self) -> Host:
+        """A machine whose only data is that of a member of etcd."""
+        with_data = [self.volume(name)[0] for name in (DATABASE, DUMPS)]
+        return next(host for host in self.members if host not in with_data)
+
     def spread_out(self) -> None:
         """An earlier accident may have left both instances of the application on one machine."""
         if len({alloc["NodeID"] for alloc in self.allocs("web")}) == 1:
@@ -230,6 +263,10 @@ class Shop:
         found = next(volume for volume in self.get("/v1/volumes?type=host") if volume["Name"] == name)
         host = next(host for host in self.members if self.node(host) == found["NodeID"])
         return host, self.get(f"/v1/volume/host/{found['ID']}")
+
+    def volume_on(self, host: Host, name: str) -> Any:
+        listed = self.get(f"/v1/volumes?type=host&node_id={self.node(host)}")
+        return next(self.get(f"/v1/volume/host/{volume['ID']}") for volume in listed if volume["Name"] == name)
 
     def await_output(self, line: str, pattern: str) -> str:
         """Waits until a command prints a match, and returns the match."""
@@ -249,11 +286,24 @@ class Shop:
         addresses = [member.public for member in self.members] * 2
         eventually(f"{host} everywhere", lambda: [self.visitor.page(one, host, "/orders") for one in addresses], 240)
 
-    @contextmanager
-    def restarting_the_database(self) -> Iterator[None]:
-        """Requests may fail until the site has its only database again."""
-        began = time.monotonic()
-        self.database_restarts.append((began, math.inf))
-        yield
-        self.await_serving()
-        self.database_restarts[-1] = (began, time.monotonic())
+    def expect_no_failure(self, since: float) -> None:
+        for visitor in self.visitors:
+            errors = visitor.errors_since(since)
+            assert not errors, f"{len(errors)} requests to the {visitor.name} have failed: {errors[0]}"
+
+    def restarting_the_database(self) -> AbstractContextManager[None]:
+        """Requests to the shop may fail until it has its only database again."""
+        return excusing(self.visitor, self.await_serving)
+
+    def restarting_the_queue(self) -> AbstractContextManager[None]:
+        """Requests to the queue may fail until it has its single instances again. The quorum is never excused."""
+        return excusing(self.second.queue, self.second.await_queue)
+
+
+@contextmanager
+def excusing(visitor: Visitor, await_return: Callable[[], None]) -> Iterator[None]:
+    began = time.monotonic()
+    visitor.excused.append((began, math.inf))
+    yield
+    await_return()
+    visitor.excused[-1] = (began, time.monotonic())

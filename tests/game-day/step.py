@@ -21,7 +21,7 @@ class Step:
     act: Callable[..., Any]
     is_chore: bool
     place: Place = Place.CLUSTER
-    # The job that the operator may be pointed to, beside the step's machine.
+    # The job or host name that the operator may be pointed to, beside the step's machine.
     job: str = "shop"
     drivers: tuple[str, ...] = ("docker", "exec")
     # A planted fault tests the judge, and must break this rule.

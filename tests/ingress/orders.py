@@ -8,34 +8,14 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from rig.machines import OUTSIDE, Machine, run
 from rig.wait import eventually
-from world import SHOP, World
+from world import SHOP, World, seconds
 
 CERT, ORDER = "certs/shop_test", "orders/shop_test"
 
 
-def change_certificate(world: World, **items: str) -> None:
-    """The client is stopped meanwhile, because it would write its own copy back."""
-    [alloc] = world.allocs("ingress-acme")
-    world.drover("job", "stop", "-detach", "-namespace=ingress", "ingress-acme")
-    eventually(
-        "the end of the client", lambda: world.get(f"/v1/allocation/{alloc['ID']}")["ClientStatus"] == "complete"
-    )
-    world.put(CERT, **world.variable(CERT) | items)
-    world.set_up()
-
-
-def make_due(world: World, seconds: int = 20) -> None:
-    change_certificate(world, renew_at=str(int(time.time()) + seconds))
-
-
-def machine_of_client(world: World) -> Machine:
-    [alloc] = eventually("the ACME client", lambda: world.allocs("ingress-acme"))
-    return next(machine for machine in world.machines if machine.name == alloc["NodeName"])
-
-
 @contextmanager
-def cdn(world: World, at_challenge: Callable[[], None]) -> Iterator[None]:
-    """The shop's DNS record leads to a server that passes requests on over HTTPS, each to the next proxy."""
+def cdn(world: World, host: str, proxies: list[Machine], at_challenge: Callable[[], None]) -> Iterator[None]:
+    """The host's DNS record leads to a server that passes requests on over HTTPS, each to the next proxy."""
     paths: list[str] = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -43,100 +23,156 @@ def cdn(world: World, at_challenge: Callable[[], None]) -> Iterator[None]:
             if not paths:
                 at_challenge()
             paths.append(self.path)
-            status, text, _ = world.fetch(world.machines[len(paths) % 3], SHOP, self.path, verifies=False)
+            status, text, _ = world.fetch(proxies[len(paths) % len(proxies)], host, self.path, verifies=False)
             self.send_response_only(status)
             self.end_headers()
             self.wfile.write(text.encode())
 
     with HTTPServer((OUTSIDE, 80), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        world.pebble.point(SHOP, [OUTSIDE])
+        world.pebble.point(host, [OUTSIDE])
         yield
         server.shutdown()
-    world.pebble.point(SHOP, [world.machines[0].public])
+    world.point(host)
     assert len(paths) >= 3, paths
 
 
 def three_proxies_make_one_order(world: World) -> None:
-    world.pebble.point(SHOP, [world.machines[0].public])
+    world.point(SHOP)
     with world.orders(1):
         world.set_up()
         world.site("shop", SHOP, count=2)
-        world.await_page(SHOP, "shop")
-    assert world.paths() == ["account", "allow", CERT], world.paths()
-    assert round((int(world.variable(CERT)["renew_at"]) - time.time()) / 86400) == 60
+        serial = world.await_page(SHOP, "shop")
+    world.await_answers(SHOP, 501)
+    reports = sorted(f"reports/{alloc['NodeID']}" for alloc in world.allocs("ingress-proxy"))
+    assert world.paths() == ["account", "allow", CERT, *reports, "settings"], world.paths()
+    shop = world.host(SHOP)
+    assert round((seconds(shop["Certificate"]["RenewAt"]) - time.time()) / 86400) == 60, shop
+    assert int(shop["Certificate"]["Serial"], 16) == int(serial, 16), shop
+    assert [(route["JobID"], len(route["Backends"])) for route in shop["Routes"]] == [("shop", 2)], shop
+    row = world.drover("ingress", "status").splitlines()[1].split()
+    assert row[:4] + row[-1:] == [SHOP, "default", "shop", "2/2", "ok"], row
 
 
 def a_restart_or_a_move_orders_nothing(world: World) -> None:
     with world.orders(0):
-        world.drover("alloc", "restart", "-namespace=ingress", world.allocs("ingress-acme")[0]["ID"])
+        alloc = world.oldest_proxy()
+        world.drover("alloc", "restart", "-namespace=ingress", alloc["ID"])
         world.await_rounds()
-        [alloc] = world.allocs("ingress-acme")
-        world.drover("node", "eligibility", "-disable", alloc["NodeID"])
         world.drover("alloc", "stop", "-namespace=ingress", alloc["ID"])
-        assert machine_of_client(world).name != alloc["NodeName"]
-        world.drover("node", "eligibility", "-enable", alloc["NodeID"])
+        eventually("a new proxy", lambda: len(world.allocs("ingress-proxy")) == 3)
+        assert world.oldest_proxy()["NodeID"] != alloc["NodeID"]
+        world.await_page(SHOP, "shop")
 
 
 def a_certificate_of_another_directory_is_replaced(world: World) -> None:
     serial = world.await_page(SHOP, "shop")
     with world.orders(1):
-        change_certificate(world, directory=f"{world.pebble.directory}-staging")
+        world.put(CERT, **world.variable(CERT) | {"directory": f"{world.pebble.directory}-staging"})
         world.await_page(SHOP, "shop", serial)
 
 
 def a_renewal_during_an_update_fails_no_request(world: World) -> None:
     serial = world.await_page(SHOP, "shop")
-    with world.orders(1), world.no_failed_request():
-        make_due(world)
+    with world.orders(1), world.no_failed_request(pages=("shop", "new")):
+        world.make_due(SHOP, 3)
         world.site("shop", SHOP, count=2, text="new")
         world.await_page(SHOP, "new", serial)
         world.site("shop", SHOP, count=2)
 
 
+def a_lost_account_is_made_again(world: World) -> None:
+    """First the CA loses the account, and then the cluster its key."""
+    for lose in (world.pebble.restart, lambda: world.drover("var", "purge", "-namespace=ingress", "account")):
+        serial, key, orders = world.await_page(SHOP, "shop"), world.variable("account")["key"], world.pebble.orders()
+        lose()
+        accounts = world.pebble.accounts()
+        world.make_due(SHOP)
+        world.await_page(SHOP, "shop", serial)
+        assert world.variable("account")["key"] != key
+        assert (world.pebble.accounts(), world.pebble.orders()) == (accounts + 1, orders + 1)
+    # Later cases count on one account.
+    world.pebble.restart()
+    with world.orders(1):
+        world.make_due(SHOP)
+
+
 def a_failed_renewal_backs_off_and_needs_attention(world: World) -> None:
     serial = world.await_page(SHOP, "shop")
+    # Pebble must not remember that the host was valid.
+    world.pebble.restart()
     world.pebble.point(SHOP, [OUTSIDE])
     with world.orders(2):
-        make_due(world)
-        world.await_attention(f"drover var put -force -namespace ingress {ORDER} at=0")
-        print(world.attention())
+        world.make_due(SHOP)
+        print(
+            "   ", world.await_condition(SHOP, "order failed", f"drover var put -force -namespace ingress {ORDER} at=0")
+        )
         due = int(world.variable(ORDER)["at"])
-        world.drover("alloc", "stop", "-namespace=ingress", world.allocs("ingress-acme")[0]["ID"])
+        world.drover("alloc", "stop", "-namespace=ingress", world.oldest_proxy()["ID"])
         eventually("the second order", lambda: world.variable(ORDER)["backoff"] == "240", 240)
         assert time.time() >= due
+        eventually("its failure", lambda: world.variable(ORDER)["failures"] == "2")
     assert world.await_page(SHOP, "shop") == serial
-    world.pebble.point(SHOP, [world.machines[0].public])
+    world.point(SHOP)
     with world.orders(1):
         world.drover("var", "put", "-force", "-namespace", "ingress", ORDER, "at=0")
         world.await_page(SHOP, "shop", serial)
-    world.await_attention("Nothing needs attention")
+    world.await_calm()
 
 
-def an_order_through_a_cdn_outlasts_its_leader(world: World) -> None:
-    serial, address = world.await_page(SHOP, "shop"), world.get("/v1/status/leader")
-    leader = next(machine for machine in world.machines if address.startswith(f"{machine.private}:"))
-    with world.orders(1), cdn(world, leader.agent.kill):
-        world.put(ORDER, at="0")
-        eventually("the challenge", leader.agent.has_ended)
-        other = world.machines[leader.number % 3]
-        eventually("another leader", lambda: other.get("/v1/status/leader") not in ("", address))
-        leader.start_agent()
+def a_corrected_setting_ends_the_backoff(world: World) -> None:
+    serial = world.await_page(SHOP, "shop")
+    # This root signs the sites' certificates, and not that of the CA's own address.
+    (wrong := world.scratch / "wrong.pem").write_text(world.pebble.root_pem)
+    with world.orders(0):
+        world.set_up(f"-acme-ca-file={wrong}")
+        world.make_due(SHOP)
+        world.await_condition(SHOP, "order failed", "cannot talk to the CA")
+    # As after many failures, so that no wait of this case outlasts the backoff.
+    world.put(ORDER, **world.variable(ORDER) | {"at": str(int(time.time()) + 3600)})
+    with world.orders(1):
+        world.set_up()
         world.await_page(SHOP, "shop", serial)
 
 
-def a_client_that_is_cut_off_orders_nothing(world: World) -> None:
+def an_order_through_a_cdn_outlasts_its_leader(world: World) -> None:
+    """The host is new, because Pebble may skip the challenge of one that it knows."""
+
+    def leader() -> Machine:
+        address = world.get("/v1/status/leader")
+        return next(machine for machine in world.machines if address.startswith(f"{machine.private}:"))
+
+    # An order ends with the agent that makes it.
+    if world.machine_of(alloc := world.oldest_proxy()) == leader():
+        world.drover("alloc", "stop", "-namespace=ingress", alloc["ID"])
+        eventually("a new proxy", lambda: len(world.allocs("ingress-proxy")) == 3)
+        world.await_page(SHOP, "shop")
+    lost, address = leader(), world.get("/v1/status/leader")
+    others = [machine for machine in world.machines if machine != lost]
+    with world.orders(1), cdn(world, "cdn.test", others, lost.agent.kill):
+        world.site("cdn", "cdn.test", detach=True)
+        eventually("the challenge", lost.agent.has_ended)
+        eventually("another leader", lambda: others[0].get("/v1/status/leader") not in ("", address))
+        lost.start_agent()
+        world.await_page("cdn.test", "cdn")
+    world.purge("cdn")
+
+
+def a_node_that_is_cut_off_orders_nothing(world: World) -> None:
     serial = world.await_page(SHOP, "shop")
     with world.orders(1):
-        # Both clients will know that the order is due, and neither has a copy that is valid.
-        make_due(world, 60)
-        cut = machine_of_client(world)
+        # The node knows that the order will be due, and still takes it for its own when another has the turn.
+        world.make_due(SHOP, 30)
+        world.await_rounds()
+        cut = world.machine_of(world.oldest_proxy())
         other = world.machines[cut.number % 3]
         world.pebble.point(SHOP, [other.public])
         run("ip", "link", "set", f"private{cut.number}", "nomaster")
         eventually("the successor's certificate", lambda: world.fetch(other, SHOP)[2] != serial, 300)
         run("ip", "link", "set", f"private{cut.number}", "master", "private")
         world.await_page(SHOP, "shop", serial)
+        eventually("three proxies", lambda: len(world.allocs("ingress-proxy")) == 3)
+    world.point(SHOP)
 
 
 def a_restore_orders_nothing_that_is_valid(world: World) -> None:
@@ -146,7 +182,7 @@ def a_restore_orders_nothing_that_is_valid(world: World) -> None:
         world.site("late", "late.test")
         eventually("the failure", lambda: world.variable("orders/late_test")["error"])
         world.drover("operator", "snapshot", "save", backup)
-        world.pebble.point("late.test", [world.machines[0].public])
+        world.point("late.test")
         world.put("orders/late_test", at="0")
         serial = world.await_page("late.test", "late")
     with world.orders(0):
@@ -163,8 +199,10 @@ CASES = [
     a_restart_or_a_move_orders_nothing,
     a_certificate_of_another_directory_is_replaced,
     a_renewal_during_an_update_fails_no_request,
+    a_lost_account_is_made_again,
     a_failed_renewal_backs_off_and_needs_attention,
+    a_corrected_setting_ends_the_backoff,
     an_order_through_a_cdn_outlasts_its_leader,
-    a_client_that_is_cut_off_orders_nothing,
+    a_node_that_is_cut_off_orders_nothing,
     a_restore_orders_nothing_that_is_valid,
 ]

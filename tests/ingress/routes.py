@@ -7,26 +7,14 @@ import re
 import signal
 import socket
 import time
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from rig.api import Api
-from rig.machines import OUTSIDE, Failed, Machine, run
+from rig.machines import OUTSIDE, Machine
 from rig.process import Process
 from rig.wait import eventually
-from world import SHOP, World
-
-
-def proxy_processes() -> set[int]:
-    return set(map(int, run("pidof", "traefik").split()))
-
-
-def refusal(command: Callable[[], str]) -> str:
-    try:
-        output = command()
-    except Failed as failure:
-        return str(failure)
-    raise AssertionError(f"the command succeeded: {output}")
+from world import SHOP, World, proxy_process, proxy_processes, refusal
 
 
 def a_request_may_take_longer_than_a_minute(world: World) -> None:
@@ -39,39 +27,39 @@ def a_request_may_take_longer_than_a_minute(world: World) -> None:
 
 
 def a_repetition_and_the_printed_files_change_nothing(world: World) -> None:
-    def versions() -> list[int]:
-        return [world.get(f"/v1/job/ingress-{job}?namespace=ingress")["Version"] for job in ("proxy", "acme")]
+    def version() -> int:
+        return world.get("/v1/job/ingress-proxy?namespace=ingress")["Version"]
 
-    before, first = (versions(), proxy_processes()), world.machines[0]
+    before, first = (version(), proxy_processes()), world.machines[0]
     with world.orders(0), world.no_failed_request():
         world.set_up()
         assert "It was" in world.set_up("-allow=tenant=other.test")
         (world.scratch / "printed").write_text(world.set_up("-print"))
         first.run("sh", "-c", f'cd {world.scratch} && PATH="{first.binary.parent}:$PATH" sh printed')
     assert "tenant" not in world.variable("allow")["list"]
-    assert (versions(), proxy_processes()) == before
+    assert (version(), proxy_processes()) == before
 
 
-def no_task_is_root_and_no_proxy_has_a_token(world: World) -> None:
-    for pid in proxy_processes() | set(map(int, run("pgrep", "-f", "^/bin/sh /local/acme.sh$", "-o").split())):
+def no_proxy_is_root_or_has_a_token(world: World) -> None:
+    for pid in proxy_processes():
         assert "Uid:\t65534\t65534" in Path(f"/proc/{pid}/status").read_text()
         assert b"TOKEN" not in Path(f"/proc/{pid}/environ").read_bytes()
-    for pid in proxy_processes():
         assert sorted(os.listdir(f"/proc/{pid}/root/secrets")) == ["api.sock", "traefik"]
     response = Api(f"http://{world.machines[0].public}").ask("GET", "/cart")
     assert (response.status, response.headers["Location"]) == (302, f"https://{world.machines[0].public}/cart")
 
 
-def the_proxies_policy_does_not_cover_the_account(world: World) -> None:
+def the_proxies_policy_cannot_change_the_rules(world: World) -> None:
     token = "-token=" + json.loads(world.drover("acl", "token", "create", "-json", "-policy=ingress-proxy"))["SecretID"]
     world.drover("var", "get", token, "-namespace=ingress", "certs/shop_test")
-    assert "403" in refusal(lambda: world.drover("var", "get", token, "-namespace=ingress", "account"))
+    for path in ("allow", "settings"):
+        assert "403" in refusal(partial(world.drover, "var", "put", "-force", token, "-namespace=ingress", path, "a=b"))
     assert "needs a management token" in refusal(lambda: world.set_up(token))
 
 
 def the_proxy_refuses_huge_headers(world: World) -> None:
-    statuses = [world.fetch(world.machines[0], SHOP, cookie="a=" + "x" * size)[0] for size in (4_000, 100_000)]
-    assert statuses == [200, 431], statuses
+    statuses = [world.statuses(SHOP, headers={"Cookie": "a=" + "x" * size}) for size in (4_000, 100_000)]
+    assert statuses == [{200}, {431}], statuses
 
 
 def only_a_trusted_proxy_names_the_visitor(world: World) -> None:
@@ -105,7 +93,7 @@ def namespaces_stay_apart_and_a_host_has_one_owner(world: World) -> None:
         for job in (("shop", "staging"), ("shop", "tenant"), ("admin", "default")):
             world.purge(*job)
         world.await_page(SHOP, "shop")
-        world.await_attention("Nothing needs attention")
+        world.await_calm()
 
 
 def a_free_address_gets_no_route(world: World) -> None:
@@ -134,7 +122,7 @@ def a_proxy_restarts_and_serves_without_a_leader(world: World) -> None:
     with world.orders(0):
         for machine in world.machines[1:]:
             machine.agent.kill()
-        [own] = [pid for pid in proxy_processes() if "/m1/" in Path(f"/proc/{pid}/mountinfo").read_text()]
+        own = proxy_process(world.machines[0])
         os.kill(own, signal.SIGKILL)
         eventually("a new proxy", lambda: len(proxy_processes() - {own}) == 3)
         assert world.await_page(SHOP, "shop") == serial
@@ -176,6 +164,7 @@ def a_cluster_without_acls_gets_advice_and_then_a_site(world: World) -> None:
         eventually("the node", lambda: "ready" in plain.drover("node", "status"))
         assert "-node-pool" in refusal(plain.set_up)
         assert "-host-network=default" in refusal(lambda: plain.set_up("-node-pool=edge"))
+        # Scripts that were written for release 0.5.0 name lego.
         plain.set_up("-node-pool=edge", "-host-network=default", "-lego=/usr/local/sbin/lego")
         world.pebble.point("plain.test", [machine.public])
         plain.site("plain", "plain.test")
@@ -188,8 +177,8 @@ def a_cluster_without_acls_gets_advice_and_then_a_site(world: World) -> None:
 LAST = {"docker": the_guide_leads_to_a_site, "exec": a_cluster_without_acls_gets_advice_and_then_a_site}
 CASES = [
     a_repetition_and_the_printed_files_change_nothing,
-    no_task_is_root_and_no_proxy_has_a_token,
-    the_proxies_policy_does_not_cover_the_account,
+    no_proxy_is_root_or_has_a_token,
+    the_proxies_policy_cannot_change_the_rules,
     the_proxy_refuses_huge_headers,
     only_a_trusted_proxy_names_the_visitor,
     namespaces_stay_apart_and_a_host_has_one_owner,

@@ -141,6 +141,15 @@ def machines_with_engines(page: str, options: Namespace, scratch: Path) -> Place
 
 
 @contextmanager
+def machines_with_etcd(page: str, options: Namespace, scratch: Path) -> Place:
+    if not all(require(page, need) for need in ("etcd", "redis-server")):
+        yield None
+        return
+    with machines_with_engines(page, options, scratch) as place:
+        yield place
+
+
+@contextmanager
 def with_bridges(page: str, options: Namespace, scratch: Path) -> Place:
     if not (require(page, "busybox") and require(page, "root", "test", str(os.geteuid()), "=", "0")):
         yield None

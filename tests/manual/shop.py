@@ -176,6 +176,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("drover", type=lambda path: Path(path).resolve())
     parser.add_argument("--shape", type=partial(Shape.parse, default=Shape(engine="docker")), default="", help=HELP)
     parser.add_argument("--machines", type=int, choices=(1, 3), default=3, help="one suffices for the first update")
+    parser.add_argument("--images", type=lambda path: Path(path).resolve(), help="the real images, from `docker save`")
     end = parser.add_mutually_exclusive_group()
     end.add_argument("--first-update", action="store_true", help="end after the first update")
     end.add_argument("--turn-on", choices=("ufw", "firewalld", "nftables"), help="end with this firewall's start")
@@ -209,7 +210,7 @@ def main() -> None:
         for number in range(1, options.machines + 1):
             site.fleet.add(number)
         if not obstacles(options.shape, options.machines):
-            site.prepare()
+            site.prepare(options.images)
         return site
 
     # Each case goes on in the guides where the previous one has stopped, so none can be selected.

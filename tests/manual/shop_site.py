@@ -36,10 +36,14 @@ class Site:
         self.terminal, self.left = Terminal([], self.home, env, scratch), list(BLOCKS)
         self.paste(Path(__file__).with_name("machines.bash").read_text())
 
-    def prepare(self) -> None:
+    def prepare(self, real_images: Path | None = None) -> None:
         """Gives the machines the images that they would pull, and points the hosts at them."""
-        load_ingress(self.machines, self.scratch)
-        load_postgres(self.machines, self.scratch)
+        if real_images:
+            for machine in self.machines:
+                machine.run("docker", "load", "--input", real_images)
+        else:
+            load_ingress(self.machines, self.scratch)
+            load_postgres(self.machines, self.scratch)
         for host in (SHOP, STAGING, COPY):
             self.pebble.point(host, [machine.public for machine in self.machines])
 

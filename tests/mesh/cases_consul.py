@@ -101,6 +101,18 @@ def unsupported_ca(m: Mesh) -> None:
     need(lambda: "P-521" in str(m.stubs("api")), "the event", SPREADS)
 
 
+def ca_changes_to_unsupported(m: Mesh) -> None:
+    """A running proxy that cannot use its new certificate says so in its task's events."""
+    m.more = consul.block()
+    m.up(nodes=1)
+    consul.start(m)
+    m.run(job("api", service("api")))
+    m.deployed("api")
+    key = {"PrivateKey": sh("openssl ecparam -name secp521r1 -genkey -noout"), "PrivateKeyBits": 521}
+    API.call("/v1/connect/ca/configuration", {"Provider": "consul", "Config": key}, "PUT")
+    need(lambda: "keeps old settings" in (events := str(m.stubs("api"))) and "P-521" in events, "the event", 90)
+
+
 def copied_intentions(m: Mesh) -> None:
     """A copy needs a token from which Consul hides nothing, follows Consul, and holds no name of a later caller."""
     m.more = consul.block()

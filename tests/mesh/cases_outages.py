@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import os
 import select
+import signal
 import socket
 import subprocess
+import sys
+import time
+from itertools import pairwise
 from pathlib import Path
 
 from basics import (
@@ -15,7 +19,7 @@ from basics import (
     want,
 )
 from cluster import Mesh
-from job_files import SCRIPT, job, service, task
+from job_files import EXPOSED, SCRIPT, job, service, task
 from traffic import Line, Traffic
 
 
@@ -65,6 +69,54 @@ def agents_killed(m: Mesh) -> None:
         not m.restarts("api") and not m.restarts("web"),
         f"tasks were restarted: {m.restarts('api')} {m.restarts('web')}",
     )
+
+
+def agent_stays_away(m: Mesh) -> None:
+    """The only instance is called while it counts as lost, also by a new caller, until it is denied or stopped."""
+    m.heartbeat_grace = "5s"
+    m.up()
+    web = m.pair()
+    traffic = Traffic(web)
+    m.n2.kill()
+    need(lambda: [one["ClientStatus"] for one in m.stubs("api")] == ["lost"], "a lost allocation", 90)
+    m.run(job("late", service("late", ["api"]), "n1"))
+    late = m.deployed("late")[0]
+    late.must_reach("api", when="from a caller that has started since")
+    traffic.must_be_clean("the agent's absence")
+    for line in ("job explain web", "intention check web api"):
+        want("no healthy instance" not in m.cli(*line.split())[1], f"{line} says that the calls fail")
+    m.intend("late", "api", "deny")
+    need(lambda: not late.reaches("api"), "the end of a denied caller's calls", 20)
+    web.must_reach("api", when="while another caller is denied")
+    # Any change of a node or a service would make the servers look again, so the last ones have to be over.
+    sleep(15)
+    m.command("job stop -detach api")
+    need(lambda: not web.reaches("api"), "the end of calls to a stopped job", 10)
+
+
+def proxy_restarts(m: Mesh) -> None:
+    """A restart and a crash of the only instance's proxy fail no new call, also while a connection is open."""
+    m.up()
+    web = m.pair(job("api", service("api", more=EXPOSED), "n2"))
+    api = m.allocs("api")[0]
+
+    def crash() -> None:
+        for pid in sh("pgrep -f 'connect-proxy$'").split():
+            if api.id in os.readlink(f"/proc/{pid}/cwd"):
+                os.kill(int(pid), signal.SIGKILL)
+
+    def restart() -> None:
+        m.put(f"/v1/client/allocation/{api.id}/restart", {"TaskName": "connect-proxy-api"})
+
+    for restarts, end in enumerate([restart, crash], 1):
+        line, answered = Line(web), [time.monotonic()]
+        end()
+        # Longer than the interval of the proxy's check, which must not take the instance out afterwards.
+        while time.monotonic() < answered[0] + 8:
+            want(web.reaches("api"), f"a call fails after the {end.__name__}")
+            answered.append(time.monotonic())
+        want(not line.works() and m.restarts("api") == {"connect-proxy-api": restarts}, "the proxy is the old one")
+        print(f"{end.__name__}: out for {max(b - a for a, b in pairwise(answered)):.2f} s", file=sys.stderr)
 
 
 def servers_lost(m: Mesh) -> None:

@@ -55,7 +55,8 @@ class Host:
             f'acl {{ enabled = {json.dumps(mesh.acl)} }}\n'
         )
         if self.server:
-            text += f'server {{\n enabled = true\n bootstrap_expect = {len(mesh.servers)}\n heartbeat_grace = "60s"\n'
+            text += f'server {{\n enabled = true\n bootstrap_expect = {len(mesh.servers)}\n'
+            text += f' heartbeat_grace = "{mesh.heartbeat_grace}"\n'
             text += (
                 f' server_join {{\n retry_join = {json.dumps([one.ip for one in mesh.servers])}\n'
                 f' retry_interval = "1s"\n }}\n}}\n'
@@ -105,7 +106,7 @@ plugin "docker" {
 class Mesh:
     def __init__(self, program: str, folder: str) -> None:
         self.program, self.dir, self.more = program, folder, ""
-        self.acl, self.token = False, ""
+        self.acl, self.token, self.heartbeat_grace = False, "", "60s"
         self.cni = next(
             (path for path in ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni") if os.path.exists(path + "/bridge")),
             "",

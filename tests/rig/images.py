@@ -1,6 +1,6 @@
 """Makes container images from this machine's binaries, and downloads nothing.
 
-Like the official images of Traefik and lego, each has busybox, a C library and its one binary, and no curl.
+Like the official image of Traefik, each has busybox, a C library and its one binary, and no curl.
 """
 
 import io
@@ -17,8 +17,8 @@ from .machines import Machine, run
 BINARIES = Path("/usr/local/sbin")
 DEFAULTS_FILE = Path(__file__).resolve().parents[2] / "crates/api/src/default_images.rs"
 DEFAULTS = dict(re.findall(r'pub const (\w+): &str = "(.+)";', DEFAULTS_FILE.read_text()))
-# The defaults of `drover setup ingress`, each with the place of its binary in the official image.
-INGRESS = {DEFAULTS["TRAEFIK"]: "/usr/local/bin/traefik", DEFAULTS["LEGO"]: "/lego"}
+# The default of `drover setup ingress`, with the place of its binary in the official image.
+INGRESS = {DEFAULTS["TRAEFIK"]: "/usr/local/bin/traefik"}
 ACCOUNTS = {
     "etc/passwd": b"root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
     "etc/group": b"root:x:0:\nnobody:x:65534:\n",
@@ -38,7 +38,9 @@ def archive(path: Path, binaries: Mapping[str, str], accounts: Mapping[str, byte
     for binary in [*files.values(), "/bin/true"]:
         # ldd fails for a static binary.
         listed = subprocess.run(["ldd", binary], capture_output=True, text=True).stdout
-        files |= {library: library for library in re.findall(r"(/\S+) \(0x", listed)}
+        libraries = re.findall(r"(/\S+) \(0x", listed)
+        # A library that is found relative to its binary has its place among `binaries`.
+        files |= {library: library for library in libraries if "/../" not in library}
     with tarfile.open(path, "w", dereference=True) as tar:
 
         def add(name: str, kind: bytes, mode: int, data: bytes = b"", link: str = "") -> None:
@@ -63,8 +65,9 @@ def load(machine: Machine, root: Path, name: str, entrypoint: str = "") -> None:
     machine.run("docker", "import", *changes, root, name)
 
 
-def load_ingress(machines: Sequence[Machine], scratch: Path) -> None:
-    for name, inside in INGRESS.items():
+def load_ingress(machines: Sequence[Machine], scratch: Path, images: Mapping[str, str] = INGRESS) -> None:
+    """An earlier release has other `images`."""
+    for name, inside in images.items():
         root = archive(scratch / "image.tar", {inside: Path(inside).name})
         for machine in machines:
             load(machine, root, name, inside)
@@ -79,7 +82,7 @@ def load_prometheus(machines: Sequence[Machine], scratch: Path) -> None:
     root.unlink()
 
 
-def install_binaries(binaries: Sequence[str] = ("traefik", "lego")) -> None:
+def install_binaries(binaries: Sequence[str] = ("traefik",)) -> None:
     """Puts binaries where `exec` tasks find them. Call it after `isolate`, and before the machines are made."""
     sources = [found(binary) for binary in binaries]
     _cover_binaries()

@@ -6,6 +6,9 @@
 
 pub mod bugs;
 pub mod containers;
+pub mod faults;
+mod front;
+pub mod guest;
 mod health;
 pub mod loopback;
 pub mod outcome;
@@ -13,6 +16,7 @@ pub mod pulse;
 pub mod run;
 mod settle;
 pub mod site;
+pub mod timeline;
 
 use std::fmt;
 use std::time::Duration;
@@ -83,6 +87,8 @@ pub enum Kind {
     FarServer,
     /// The leader is cut off from the servers, but not from its nodes, for longer than a node may be away.
     LongCut,
+    /// The writes of a user's command are committed, and their responses are dropped.
+    DropResponse,
 }
 
 impl fmt::Display for Kind {

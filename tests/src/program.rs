@@ -18,12 +18,15 @@ pub fn find() -> anyhow::Result<PathBuf> {
         .context("drover is not built; run `tests/run suites`, or cargo with --workspace")
 }
 
-/// Like [`find`], for tests.
+/// Like [`find`], for tests. `DROVER_UNDER_TEST` names another binary.
 ///
 /// # Panics
 /// If cargo has built this package alone, because the program may then be missing or out of date.
 pub fn bin() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
+        if let Some(other) = std::env::var_os("DROVER_UNDER_TEST") {
+            return other.into();
+        }
         // Only other packages of the workspace turn this feature on.
         let whole_workspace = model::injected_faults::can_plant();
         assert!(whole_workspace, "drover may be out of date; use `tests/run suites`");

@@ -7,6 +7,7 @@ mod demo;
 mod first_day;
 mod golden;
 mod jobs;
+mod large_and_busy;
 mod mistakes;
 mod monitors;
 mod operators;

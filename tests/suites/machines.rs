@@ -7,6 +7,7 @@ mod guards;
 mod interrupted;
 mod joining;
 mod machine;
+mod new_address;
 mod removal;
 mod renewal;
 mod restore;

@@ -2,6 +2,7 @@
 
 mod agent_killed;
 mod agent_outage;
+mod broken_sessions;
 mod giving_way;
 pub(crate) mod hosts;
 mod machines;

@@ -1,5 +1,6 @@
 //! Several regions as real processes. This file starts them and asks them.
 
+mod addresses;
 mod error_codes;
 mod federation;
 mod multiregion;

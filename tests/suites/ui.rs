@@ -4,10 +4,13 @@
 //! With `DROVER_GOLDEN=write` as well, it renews the pictures of docs/guides/web-interface.md.
 
 mod access;
+mod busy;
 mod contrast;
 mod every_field;
+mod hosts;
 mod many_nodes;
 mod multiregion;
+mod overview;
 mod pages;
 mod regions;
 mod site;

@@ -126,7 +126,9 @@ fn credentials() -> Result<Credentials> {
     let key = signer.key.derive("leaf");
     Ok(Credentials {
         roots: signer.root(signer.key.public(), valid.clone())?.pem,
-        chain: signer.leaf("spiffe://bench.consul/ns/default/dc/dc1/svc/api", key.public(), valid)?.pem,
+        chain: signer
+            .leaf("spiffe://bench.consul/ns/default/dc/dc1/svc/api", "default", key.public(), valid)?
+            .pem,
         key: key.to_pem(),
         trust_domain: signer.trust_domain,
     })

@@ -27,7 +27,7 @@ pub(crate) fn run(jobs: usize) -> anyhow::Result<Figure> {
     let sizes: Vec<(i64, i64)> = (0..jobs as u64).map(size).collect();
     let (used, bound) = pack(&sizes)?;
     let what = format!("{jobs} jobs as they come: nodes used / lower bound");
-    Ok(Figure::cost(what, used as f64 / bound, "x").beside(format!("{used} nodes, bound {bound}")))
+    Ok(Figure::cost(what, used as f64 / bound, "x").beside(format!("{used} nodes, bound {bound} nodes")))
 }
 
 fn size(number: u64) -> (i64, i64) {

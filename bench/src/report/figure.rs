@@ -46,6 +46,15 @@ impl Figure {
         names.filter_map(compared).collect()
     }
 
+    /// How many times as much this is as the figure of the same name among `others`.
+    pub(crate) fn ratio_to(&self, others: &[Figure]) -> Option<f64> {
+        others.iter().find(|other| other.what == self.what).map(|other| self.value / other.value)
+    }
+
+    pub(crate) fn what(&self) -> &str {
+        &self.what
+    }
+
     /// Adds a note.
     pub(crate) fn beside(mut self, text: impl Into<String>) -> Figure {
         self.beside.push(text.into());
@@ -62,12 +71,16 @@ impl Figure {
         self.nomad.map(|nomad| (self.what.clone(), self.times(nomad)))
     }
 
+    pub(super) fn has_notes(&self) -> bool {
+        !self.beside.is_empty()
+    }
+
     /// The figure as a row of a Markdown table.
-    pub(super) fn line(&self, has_nomad: bool) -> String {
+    pub(super) fn line(&self, has_nomad: bool, has_notes: bool) -> String {
         let with_unit = |value: f64| format!("{} {}", short(value), self.unit).replace(" /s", "/s");
         let mut cells = vec![self.what.clone(), with_unit(self.value)];
         cells.extend(has_nomad.then(|| self.nomad.map(with_unit).unwrap_or_default()));
-        cells.push(self.beside.join("; "));
+        cells.extend(has_notes.then(|| self.beside.join("<br>")));
         cells.iter().fold("|".to_owned(), |line, cell| format!("{line} {} |", cell.replace('|', "\\|")))
     }
 

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 
-use super::program::Program;
 use super::{Plan, idle};
 use crate::machine::Disk;
+use crate::program::Program;
 use crate::report::Figure;
 use crate::{failover, latency, reading, register};
 
@@ -34,7 +34,7 @@ pub(super) async fn run(program: Program<'_>, plan: &Plan, disk: &Disk) -> anyho
     let mut three = program.start(&plan.dir, 3).await?;
     single.await_formed().await;
     three.await_formed().await;
-    figures.extend(idle::run(&single, &three).await?);
+    figures.extend(idle::run(&single, &three).await);
     drop(single);
 
     let (leader, time) = (three.address(three.leader().await?), Duration::from_secs(plan.seconds));

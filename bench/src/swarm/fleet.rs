@@ -15,8 +15,6 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 /// The shortest supported heartbeat timeouts, so that they do not dominate the measurement.
 pub(super) const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000, ..Times::USUAL };
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// Clock ticks of `/proc/PID/stat` in a second: fixed in Linux.
-const TICKS: f64 = 100.0;
 
 /// A cluster and its agents.
 pub(crate) struct Fleet {
@@ -64,7 +62,7 @@ impl Fleet {
 
     /// Processor time of all servers so far, seconds.
     pub(crate) fn server_cpu(&self) -> f64 {
-        (0..self.servers).filter_map(|server| cpu_of(self.cluster.pid(server)?)).sum()
+        crate::cpu_time::of_servers(&self.cluster)
     }
 }
 
@@ -76,13 +74,4 @@ pub(crate) async fn until(what: &str, mut done: impl FnMut() -> bool) -> anyhow:
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
-}
-
-/// The processor time of a process so far, seconds.
-pub(crate) fn cpu_of(pid: u32) -> Option<f64> {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The process name may contain spaces; the fields after it do not.
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
-    Some((ticks(11)? + ticks(12)?) / TICKS)
 }

@@ -88,7 +88,7 @@ impl Plan {
         let mut fleet = Fleet::with(cluster, self.servers, options).await?;
         let mut work = work::Work::begin(&fleet).await?;
         report.add(run(&fleet, &self.load).await?);
-        report.add([work.for_each(&fleet, self.load.allocs() as u64, "placed").await?]);
+        report.add(work.for_each(&fleet, self.load.allocs() as u64, "placed").await?);
         report.add([keep::memory(&fleet, &self.load)]);
         if let Some(time) = self.idle.map(Duration::from_secs) {
             tokio::time::sleep(time).await;

@@ -29,6 +29,7 @@ pub use shared::{
 };
 pub use table::{Flag, Flags};
 
+use crate::command::needs_linux;
 use crate::definition::{Command, Kind, RunFn};
 use std::ffi::OsString;
 
@@ -70,6 +71,7 @@ pub fn parse(root: &Command, argv: impl IntoIterator<Item = OsString>) -> Result
             let workaround = found.command.workaround.map(|text| format!("; {text}")).unwrap_or_default();
             Err(Refusal::error(format!("{} is not supported yet{workaround}", found.full_name())))
         }
+        (None, Kind::NeedsLinux) => Err(Refusal::error(needs_linux::message(&found.path.join(" ")))),
         (None, Kind::Runnable(run)) => parse_flags(&found).map(|line| Invocation {
             command: found.command,
             run,

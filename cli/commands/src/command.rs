@@ -6,17 +6,19 @@
 mod acl;
 mod agent_info;
 mod alloc;
-pub mod cluster;
+mod cluster;
 mod context;
 mod deployment;
 mod eval;
 mod fmt;
+mod ingress;
 mod intention;
 mod job;
 mod license;
 mod login;
 mod monitor;
 mod namespace;
+pub mod needs_linux;
 mod node;
 mod operator;
 mod plugin;
@@ -34,6 +36,7 @@ mod tls;
 pub(crate) mod top;
 mod ui;
 mod var;
+mod version;
 mod volume;
 
 use crate::args::{Invocation, PROGRAM};
@@ -46,10 +49,11 @@ use crate::hints::{self, About};
 #[derive(Default)]
 pub struct Supplied {
     pub agent: Command,
-    pub version: Command,
+    pub revision: &'static str,
     pub demo: Command,
-    pub cluster: Command,
-    pub config: Command,
+    /// `cluster init`, `join` and `reset`.
+    pub cluster_setup: Vec<Command>,
+    pub config_validate: Command,
     pub import: Command,
     pub operator_snapshot: Command,
 }
@@ -58,9 +62,9 @@ pub struct Supplied {
 pub fn root(supplied: Supplied) -> Command {
     let commands = vec![
         supplied.agent,
-        supplied.version,
+        version::command(supplied.revision),
         supplied.demo,
-        supplied.cluster,
+        cluster::command(supplied.cluster_setup),
         job::command(),
         node::command(),
         alloc::command(),
@@ -76,13 +80,14 @@ pub fn root(supplied: Supplied) -> Command {
         agent_info::command(),
         monitor::command(),
         ui::command(),
-        supplied.config,
+        Command::group("config", "Interact with agent configuration files", vec![supplied.config_validate]),
         acl::command(),
         login::command(),
         context::command(),
         volume::command(),
         plugin::command(),
         quota::command(),
+        ingress::command(),
         intention::command(),
         sentinel::command(),
         recommendation::command(),
@@ -107,7 +112,12 @@ pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
     if general.is_some() {
         shared::connection_advice::warn_of_unread_variables(console);
     }
-    match (invocation.run)(&invocation.line, console).await {
+    let learning = general.as_ref().and_then(crate::context::Learning::begin);
+    let outcome = (invocation.run)(&invocation.line, console).await;
+    if let Some(learning) = learning {
+        learning.finish().await;
+    }
+    match outcome {
         Ok(0) => {
             shared::hint::print(invocation).await;
             0

@@ -5,10 +5,12 @@
 mod choice;
 pub(crate) mod discovery;
 mod error;
+mod learning;
 mod store;
 
 pub(crate) use choice::connection;
 pub use error::ContextError;
+pub(crate) use learning::Learning;
 pub use store::Store;
 
 use crate::args::Connection;
@@ -55,6 +57,14 @@ impl Context {
         self.servers = servers;
     }
 
+    /// The former servers stay as the last ones to try, because the one that has responded may be out of date itself.
+    fn add_servers(&mut self, servers: Vec<String>) {
+        let former = Vec::from_iter(self.servers.iter().filter(|known| !servers.contains(known)).cloned());
+        self.replace_servers(servers);
+        self.servers.extend(former);
+        self.servers.truncate(crate::http::ADDRESSES_MAX);
+    }
+
     fn connection(&self, ca_file: &std::path::Path) -> Connection {
         let tls = ClientTls {
             ca_cert: if self.has_ca { ca_file.display().to_string() } else { String::new() },
@@ -75,6 +85,14 @@ pub fn server_name(region: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_server_that_is_no_longer_named_is_tried_last() {
+        let list = |text: &str| text.split(' ').map(str::to_owned).collect();
+        let mut context = Context { addresses: list("a"), servers: list("a b"), ..Context::default() };
+        context.add_servers(list("b c"));
+        assert_eq!(context.urls(), ["b", "c", "a"]);
+    }
 
     #[test]
     fn a_former_server_is_forgotten_and_a_tunnel_is_kept() {

@@ -43,6 +43,8 @@ pub enum Kind {
     #[default]
     Group,
     Unsupported,
+    /// Only the full binary has it.
+    NeedsLinux,
 }
 
 /// The candidates that shell completion offers for a command's arguments.

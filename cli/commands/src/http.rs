@@ -5,9 +5,11 @@
 
 mod address;
 mod agents;
+mod busy;
 mod error;
 mod escape;
 mod outage;
+mod oversize;
 mod raw;
 mod request;
 mod socket;
@@ -266,13 +268,13 @@ impl ApiClient {
                 reason: error.to_string(),
             })?;
         }
-        let bytes = bytes::Bytes::from(bytes);
-        let mut busy = outage::BusyAgent::default();
+        let mut bytes = bytes::Bytes::from(bytes);
         let (response, call) = loop {
             let url = |agent: &Agent| self.url_at(agent, path, query);
             let (response, call) = self.ask(method.clone(), url, headers.clone(), bytes.clone()).await?;
-            match busy.pause_after(&method, &response) {
-                Some(pause) => tokio::time::sleep(pause).await,
+            let is_too_large = response.status() == http::StatusCode::PAYLOAD_TOO_LARGE;
+            match is_too_large.then(|| oversize::smaller(&bytes)).flatten() {
+                Some(smaller) => bytes = smaller.into(),
                 None => break (response, call),
             }
         };

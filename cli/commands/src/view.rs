@@ -12,6 +12,7 @@ pub mod diff;
 pub mod eval;
 pub mod explain;
 pub mod files;
+pub mod hosts;
 pub mod job;
 pub mod metric;
 pub mod node;

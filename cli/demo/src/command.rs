@@ -1,5 +1,6 @@
 //! `demo`: run a demo cluster of several servers and clients on this machine.
 
+use commands::command::needs_linux::DEMO;
 use commands::console::{Console, Failure};
 use commands::definition::{Arity, Command};
 use commands::flags;
@@ -19,9 +20,7 @@ flags! {
 
 /// The definition of `drover demo`.
 pub fn command() -> Command {
-    Command::new("demo", "Run a demo cluster of several servers and clients on this machine", run)
-        .example("-exit")
-        .arity(Arity::none())
+    Command::new(DEMO.name, DEMO.about, run).example("-exit").arity(Arity::none())
 }
 
 async fn run(args: &DemoArgs, console: Console) -> Result<u8, Failure> {

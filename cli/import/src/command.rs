@@ -44,9 +44,10 @@ flags! {
 }
 
 /// The definition of `drover import`.
-pub fn command(client_errors: ClientErrors) -> Command {
+/// Without `client_errors`, which needs the task drivers, `-check` is refused.
+pub fn command(client_errors: Option<ClientErrors>) -> Command {
     let run = async move |args: &ImportArgs, console: Console| match args.check {
-        true => run_check(args, client_errors, console).await,
+        true => run_check(args, client_errors.ok_or_else(needs_linux)?, console).await,
         false => run(args, console).await,
     };
     Command::new("import", "Copy the objects of a Nomad cluster, and move its jobs", run)
@@ -62,6 +63,10 @@ pub fn command(client_errors: ClientErrors) -> Command {
         )
         .example("-from=https://nomad.example.com:4646 -check")
         .completes(Completion::Ids(&["jobs"]))
+}
+
+fn needs_linux() -> Failure {
+    Failure::new(commands::command::needs_linux::message("import -check"))
 }
 
 async fn run_check(args: &ImportArgs, client_errors: ClientErrors, console: Console) -> Result<u8, Failure> {

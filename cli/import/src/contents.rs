@@ -4,6 +4,7 @@
 //! A move does not ask here, because a template may never reach a function that it names.
 
 use api::job::Job;
+use artifact_address::Address;
 use model::Task;
 use model::job::{PropagationMode, Template};
 
@@ -37,8 +38,11 @@ pub(super) fn of_job(job: &Job) -> Vec<String> {
         found.extend(task.templates.iter().flat_map(|one| of_template(task, one, &one.embedded_tmpl)));
         let sources =
             task.artifacts.iter().map(|one| &one.getter_source).filter(|source| !is_computed(source));
-        found.extend(sources.filter_map(|source| artifact::refusal(&filled(source))).map(|why| {
-            format!("task {:?}: artifact: {why}; serve the files over HTTP, git or S3", task.name)
+        found.extend(sources.filter_map(|source| filled(source).parse::<Address>().err()).map(|why| {
+            format!(
+                "task {:?}: artifact: the source cannot be read: {why}; serve the files over HTTP, git or S3",
+                task.name
+            )
         }));
         let is_isolated = matches!(task.driver.as_str(), "exec" | "java") && task.csi_plugin_config.is_none();
         if is_isolated

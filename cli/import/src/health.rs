@@ -88,13 +88,14 @@ impl<'a> Health<'a> {
                 unplaced => return Err(Error::Unfit(unplaced.join("; "))),
             }
         }
+        // In this order, the allocations are new enough to tell why a deployment has failed.
+        let deployment: Deployment =
+            cluster.find(&name.job_path("/deployment"), &query).await?.unwrap_or_default();
         let mut allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &query).await?;
         allocs.retain(|alloc| Some(alloc.job_version) == job.version);
         if let Some(why) = allocs.iter().filter(|_| self.is_new).find_map(failure) {
             return Err(Error::Unfit(why));
         }
-        let deployment: Deployment =
-            cluster.find(&name.job_path("/deployment"), &query).await?.unwrap_or_default();
         let is_own = Some(deployment.job_version) == job.version
             && Some(deployment.job_create_index) == job.create_index;
         self.hidden = None;

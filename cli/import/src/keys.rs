@@ -95,6 +95,11 @@ pub(super) fn strip_drovers(job: &mut Value) -> BTreeSet<&'static str> {
             found.extend(take(volume, "Shared").map(|_| "volume.shared"));
         }
         found.extend(each(group, "Tasks").filter_map(|task| take(task, "PreStop")).map(|_| "pre_stop"));
+        let clean_exits = |owner: &mut Value| {
+            take(owner.get_mut("RestartPolicy")?, "CleanExitIsNormal").map(|_| "restart.clean_exit_is_normal")
+        };
+        found.extend(clean_exits(group));
+        found.extend(each(group, "Tasks").filter_map(clean_exits));
         found.extend(take(&mut group["Migrate"], "Surge").map(|_| "migrate.surge"));
         for template in each(group, "Tasks")
             .flat_map(|task| each(task, "Templates"))

@@ -1,4 +1,4 @@
-//! `cluster`: found a secure cluster, and add and remove its machines.
+//! `cluster init`, `join` and `reset`: the commands that set up this machine.
 
 mod checks;
 mod config_dir;
@@ -16,8 +16,6 @@ mod text;
 
 use commands::definition::Command;
 
-pub fn command() -> Command {
-    let mut all = vec![init::command(), join::command(), reset::command()];
-    all.extend(commands::command::cluster::commands());
-    Command::group("cluster", "Set up a secure cluster, and add and remove machines", all)
+pub fn commands() -> Vec<Command> {
+    vec![init::command(), join::command(), reset::command()]
 }

@@ -1,5 +1,4 @@
-//! The commands that work on an agent's own files: its keys, its configuration and its backups.
+//! The commands that work on an agent's own files: its keys and its configuration.
 
 pub mod cluster;
-pub mod config;
-pub mod snapshot;
+pub mod config_validate;

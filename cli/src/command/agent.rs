@@ -1,5 +1,6 @@
 //! `agent`: run a Drover agent: a server, a client, or both.
 
+use commands::command::needs_linux::AGENT;
 use commands::console::{Console, Failure};
 use commands::definition::{Arity, Command};
 use commands::flags;
@@ -71,7 +72,7 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("agent", "Run a Drover agent: a server, a client, or both", run)
+    Command::new(AGENT.name, AGENT.about, run)
         .example("-config=/etc/drover")
         .arity(Arity::none())
         .multi_threaded()

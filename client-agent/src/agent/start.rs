@@ -294,6 +294,7 @@ async fn responder(options: &Options, allocs: &AllocContext) -> Result<Responder
         registry: Arc::clone(&allocs.registry),
         drivers: tasks.drivers.clone(),
         remote_exec: options.remote_exec,
+        supervisor_exe: options.supervisor_exe.clone(),
         stream_budget: options.stream_budget.clone(),
         store: tasks.store.clone(),
         alloc_dir: options.alloc_dir.clone(),

@@ -26,6 +26,9 @@ const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
 /// Characters of a probe's output that the servers get.
 const REPORTED_OUTPUT: usize = 256;
+/// For this long after a proxy has gone, a probe that fails is repeated. It would take the instance out for an interval.
+const PROXY_RESTART_NS: i64 = 2_000_000_000;
+const REPEAT_PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone)]
 struct Held {
@@ -51,6 +54,8 @@ pub(crate) struct Results {
     changed: Notify,
     /// The grace of a group's checks counts from this time, ns since 1970; `None` while a task is on its way.
     group_up_since_ns: Mutex<Option<i64>>,
+    /// Whether the group's proxies run, and when that has last ended, ns since 1970.
+    proxies: Mutex<(bool, i64)>,
 }
 
 /// The combined state of the checks that count for deployment health.
@@ -65,6 +70,17 @@ pub(crate) enum CheckHealth {
 impl Results {
     pub(crate) fn set_group_up_since(&self, since_ns: Option<i64>) {
         *self.group_up_since_ns.lock() = since_ns;
+    }
+
+    pub(crate) fn set_proxies_up(&self, are_up: bool) {
+        let (were_up, gone_at_ns) = &mut *self.proxies.lock();
+        if std::mem::replace(were_up, are_up) && !are_up {
+            *gone_at_ns = now_ns();
+        }
+    }
+
+    fn is_proxy_restarting(&self) -> bool {
+        (0..PROXY_RESTART_NS).contains(&now_ns().saturating_sub(self.proxies.lock().1))
     }
 
     /// Waits for a result to change.
@@ -237,6 +253,10 @@ impl Watch {
                 Ok(answer) => answer,
                 Err(_) => ProbeResult::failure(format!("nomad: no answer within {}s", timeout.as_secs_f64())),
             };
+            if answer.status == Status::Failure && self.results.is_proxy_restarting() {
+                tokio::time::sleep(REPEAT_PAUSE).await;
+                continue;
+            }
             // Failures during the grace period do not count toward a restart.
             let counts = self.grace_is_over(since_ns);
             let status = self.note(&answer, asked_ns, &mut tally);
@@ -245,7 +265,9 @@ impl Watch {
                 self.restart().await;
                 (since_ns, failures) = (now_ns(), 0);
             }
-            tokio::time::sleep(interval).await;
+            // A proxy is ready as soon as it runs again.
+            let awaits_proxy = self.spec.proxy_task.is_some() && status == Status::Failure;
+            tokio::time::sleep(if awaits_proxy { INTERVAL_MIN } else { interval }).await;
         }
     }
 

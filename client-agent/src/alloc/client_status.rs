@@ -10,7 +10,7 @@ use model::{ClientStatus, TaskRunState, TaskState};
 /// reports `failed` while siblings still run.
 pub(crate) fn rollup(tasks: &BTreeMap<String, TaskState>) -> (ClientStatus, &'static str) {
     let any = |state: TaskRunState| tasks.values().any(|task| task.state == state);
-    if any(TaskRunState::Running) {
+    if any(TaskRunState::Running) || tasks.values().any(TaskState::is_between_runs) {
         (ClientStatus::Running, "Tasks are running")
     } else if tasks.is_empty() || any(TaskRunState::Pending) {
         (ClientStatus::Pending, "No tasks have started")

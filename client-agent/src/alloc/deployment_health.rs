@@ -34,7 +34,7 @@ pub(crate) fn unhealthy_reason(
     if state.failed {
         return Some("Unhealthy because of failed task".to_owned());
     }
-    let too_late = state.started_at_ns.saturating_add(update.min_healthy_time_ns)
+    let too_late = state.steady_since_ns().saturating_add(update.min_healthy_time_ns)
         > since_ns.saturating_add(update.healthy_deadline_ns);
     match state.state {
         TaskRunState::Pending if role.hook != Hook::Poststop => {
@@ -68,7 +68,8 @@ pub(crate) fn judge(
             return Verdict::Unhealthy;
         }
         let well = match state.state {
-            TaskRunState::Running if !role.ephemeral() => Some(state.started_at_ns),
+            TaskRunState::Pending if state.is_between_runs() => Some(state.first_run_ns),
+            TaskRunState::Running if !role.ephemeral() => Some(state.steady_since_ns()),
             TaskRunState::Dead => Some(state.finished_at_ns),
             // A running poststart task does not block health. A running prestart task does, because others wait for it.
             TaskRunState::Running if role.hook == Hook::Poststart => Some(state.started_at_ns),

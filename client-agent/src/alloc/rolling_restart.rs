@@ -97,7 +97,7 @@ impl RollingRestart {
             return CheckHealth::PassingSince(0);
         }
         // A group's checks go on through the restart of one of its tasks, with the status that the old process earned.
-        let started_ns = tasks.states().values().map(|task| task.started_at_ns).max().unwrap_or(0);
+        let started_ns = tasks.states().values().map(model::TaskState::steady_since_ns).max().unwrap_or(0);
         self.probed_ns = self.checks.passed_after(started_ns).then(|| {
             let earlier = self.probed_ns.filter(|probed_ns| *probed_ns >= started_ns);
             earlier.unwrap_or(now)

@@ -98,6 +98,8 @@ impl ServiceRegistrations {
         self.checks.keep(active.checks.clone());
         let up_since_ns = up_since_ns(tasks);
         self.checks.results().set_group_up_since(up_since_ns);
+        let mut proxies = tasks.roles().iter().filter(|role| role.proxy);
+        self.checks.results().set_proxies_up(proxies.all(|role| tasks.is_up(&role.name)));
         let serves = up_since_ns.is_some() && self.checks.results().health() != CheckHealth::NotPassing;
         if *of_group == GroupServices::Returning && serves {
             *of_group = GroupServices::Offered;

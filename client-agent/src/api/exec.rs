@@ -1,12 +1,13 @@
 //! `/v1/client/allocation/:id/exec`: runs a command in a task and exchanges its input and output as JSON messages, with
 //! or without a terminal.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use drivers::exec_process::{DRAIN, ExecProcess, Inlet};
+use drivers::exec_process::{DRAIN, ExecProcess, Guard, Inlet};
 use drivers::{ExecCommand, Root};
 use futures::StreamExt;
 use model::{AllocUpdate, TaskRunState};
@@ -144,10 +145,10 @@ async fn begin(
     let failed = |error| FsError::new(500, format!("rpc error: code = Unknown desc = {error}"));
     let process = driver.exec(config, asked).await.map_err(failed)?;
     let (sender, messages) = mpsc::channel(MESSAGES_MAX);
-    let cancel = responder.cancel.clone();
+    let (cancel, exe) = (responder.cancel.clone(), responder.supervisor_exe.clone());
     runtime::task::spawn(async move {
         // Cancellation drops the process, which kills it.
-        let _ = cancel.run_until_cancelled(relay(process, listing, task, input, sender)).await;
+        let _ = cancel.run_until_cancelled(relay(process, exe, listing, task, input, sender)).await;
     });
     let body = ReceiverStream::new(messages).boxed();
     Ok(HttpAnswer { status: 200, content_type: String::new(), body })
@@ -170,7 +171,8 @@ async fn pump(mut from: Box<dyn AsyncRead + Send + Unpin>, name: &'static str, t
     say(&to, json!({name: {"close": true}})).await;
 }
 
-async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
+async fn feed(mut input: Input, mut process: Box<dyn Inlet>, exe: PathBuf) {
+    let mut guard = Guard::start(&exe, process.as_mut()).await;
     while let Some(message) = input.recv().await {
         let Ok(said) = serde_json::from_slice::<ClientMessage>(&message) else { continue };
         if let Some(size) = said.tty_size {
@@ -179,10 +181,11 @@ async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
         let Some(stdin) = said.stdin else { continue };
         let data = stdin.data.and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
         // The process has closed its input. That is not an error for the client.
-        if !data.is_empty() && process.write_all(&data).await.is_err() {
-            process.close().await;
-        }
-        if stdin.close {
+        let is_closed = !data.is_empty() && process.write_all(&data).await.is_err();
+        if is_closed || stdin.close {
+            if let Some(guard) = guard.take() {
+                guard.release().await;
+            }
             process.close().await;
         }
     }
@@ -192,13 +195,14 @@ async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
 
 async fn relay(
     process: ExecProcess,
+    exe: PathBuf,
     listing: Arc<Listing>,
     task: String,
     input: Input,
     to: mpsc::Sender<Bytes>,
 ) {
     let ExecProcess { child, inlet, stdout, stderr } = process;
-    let _feeding = AbortOnDropHandle::new(runtime::task::spawn(feed(input, inlet)));
+    let _feeding = AbortOnDropHandle::new(runtime::task::spawn(feed(input, inlet, exe)));
     // A cancellation drops this first, so the command is killed before its input closes.
     let mut child = child;
     let mut pumps = vec![runtime::task::spawn(pump(stdout, "stdout", to.clone()))];
@@ -262,7 +266,7 @@ mod tests {
             let (sender, input) = mpsc::channel(1);
             sender.try_send(json!({ "stdin": { "close": close } }).to_string().into()).unwrap();
             drop(sender);
-            let mut feeding = feed(input, Box::new(Watched(Some(open.clone())))).boxed();
+            let mut feeding = feed(input, Box::new(Watched(Some(open.clone()))), PathBuf::new()).boxed();
             (&mut feeding).now_or_never();
             assert_eq!(Arc::strong_count(&open) == 1, close);
         }

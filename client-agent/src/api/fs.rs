@@ -40,7 +40,9 @@ async fn carry_out(
     request: FsRequest,
 ) -> Result<HttpAnswer, FsError> {
     let listing = find(responder, alloc)?;
-    match request {
+    let follows =
+        matches!(request, FsRequest::Stream { follow: true, .. } | FsRequest::Logs { follow: true, .. });
+    let answer = match request {
         FsRequest::List { path } => {
             let tree = Tree::of(&listing);
             let names = blocking(move || tree.list(&path)).await?;
@@ -61,7 +63,8 @@ async fn carry_out(
             let log = logs::Log::open(listing, wanted)?;
             Ok(HttpAnswer::stream(!plain, log.follow(responder)))
         }
-    }
+    }?;
+    Ok(if follows || answer.is_whole() { answer } else { answer.whole_if_short().await })
 }
 
 /// Runs file I/O on a blocking thread.

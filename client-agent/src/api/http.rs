@@ -23,6 +23,8 @@ use responder::Responder;
 
 const TEXT: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
+/// The most bytes of a response that no budget refuses, which is also one frame of the session.
+const SHORT_BYTES: usize = 64 << 10;
 
 /// A response with a streaming body.
 pub struct HttpAnswer {
@@ -51,6 +53,24 @@ impl HttpAnswer {
 
     pub(crate) fn stream(json: bool, body: BoxStream<'static, Bytes>) -> Self {
         HttpAnswer { status: 200, content_type: if json { JSON } else { TEXT }.to_owned(), body }
+    }
+
+    /// True if its body is in memory, and is no stream.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.body.size_hint().1.is_some_and(|pieces| pieces <= 1)
+    }
+
+    /// Reads a body that ends by itself, if it is short. It then counts as no stream in any agent's memory budget.
+    pub(crate) async fn whole_if_short(mut self) -> Self {
+        let mut start = Vec::new();
+        while let Some(piece) = self.body.next().await {
+            if start.len() + piece.len() > SHORT_BYTES {
+                let read = [start.into(), piece].into_iter().filter(|bytes: &Bytes| !bytes.is_empty());
+                return HttpAnswer { body: stream::iter(read).chain(self.body).boxed(), ..self };
+            }
+            start.extend_from_slice(&piece);
+        }
+        HttpAnswer { body: stream::iter([start.into()]).boxed(), ..self }
     }
 }
 

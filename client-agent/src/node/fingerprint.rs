@@ -11,6 +11,7 @@ pub(crate) mod consul;
 mod cpu;
 pub(crate) mod driver;
 mod kernel;
+mod link_watch;
 pub(crate) mod memory;
 mod network;
 pub(crate) mod platform;

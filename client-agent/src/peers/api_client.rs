@@ -2,8 +2,8 @@
 
 use std::net::Ipv4Addr;
 
-use http::{HeaderMap, Request, StatusCode};
-use http_body_util::{BodyExt, Empty, Limited};
+use http::{HeaderMap, Method, Request, StatusCode};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
@@ -40,6 +40,17 @@ pub(crate) struct ApiResponse {
 
 /// Sends a GET for a path and query. `token` is empty with ACLs off.
 pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<ApiResponse, String> {
+    call(api, token, Method::GET, target, String::new()).await
+}
+
+/// Like [`get`], with any method and a body.
+pub(crate) async fn call(
+    api: &ApiAddress,
+    token: &str,
+    method: Method,
+    target: &str,
+    body: String,
+) -> Result<ApiResponse, String> {
     let address = &api.host_port;
     let failed = |error: &dyn std::fmt::Display| format!("{address}{target}: {error}");
     let stream = api.connect().await.map_err(|error| failed(&error))?;
@@ -49,10 +60,12 @@ pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<A
         // Connection errors surface in the request.
         let _ = connection.await;
     }));
-    let request = Request::get(target)
+    let request = Request::builder()
+        .method(method)
+        .uri(target)
         .header(http::header::HOST, address)
         .header("x-nomad-token", token)
-        .body(Empty::<bytes::Bytes>::new());
+        .body(body);
     let request = request.map_err(|error| failed(&error))?;
     let (head, body) = sender.send_request(request).await.map_err(|error| failed(&error))?.into_parts();
     Ok(ApiResponse { status: head.status, headers: head.headers, body, connection })

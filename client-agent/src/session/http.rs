@@ -97,6 +97,8 @@ impl Requests {
         let crowded = open.values().filter(|other| other.share == share).count() >= REQUESTS_MAX;
         let reservation = share.reserve(&self.responder, &frame);
         let has_room = reservation.is_ok();
+        // Only the answer shows whether a log or a file is a stream.
+        let is_refused = !has_room && frame.conversation;
         let cancel = self.responder.cancel.child_token();
         let (sender, said) = mpsc::channel(INPUT_WINDOW);
         let input = frame.conversation.then_some(sender);
@@ -111,7 +113,7 @@ impl Requests {
                 match (crowded, frame.conversation) {
                     _ if !responder.access.accepts(&frame) => HttpAnswer::text(403, "Permission denied"),
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
-                    _ if !has_room => HttpAnswer::text(429, NoRoom.to_string()),
+                    _ if is_refused => HttpAnswer::text(429, NoRoom.to_string()),
                     (false, true) => {
                         let input = acknowledged(said, ways.session.clone(), number);
                         open_stream(&responder, &frame.target, input).await
@@ -119,7 +121,14 @@ impl Requests {
                     (false, false) if frame.target == model::csi::call::PATH => {
                         csi::answer(&responder, &frame.method, &frame.body).await
                     }
-                    (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
+                    (false, false) => {
+                        match answer(&responder, &frame.method, &frame.target, &frame.body).await {
+                            stream if !has_room && !stream.is_whole() => {
+                                HttpAnswer::text(429, NoRoom.to_string())
+                            }
+                            answered => answered,
+                        }
+                    }
                 }
             };
             let work = async {

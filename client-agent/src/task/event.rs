@@ -24,6 +24,11 @@ pub(crate) fn task_setup(now_ns: i64, message: &str) -> TaskEvent {
     event
 }
 
+/// Something that the node does for the task has failed or will fail, and the task runs on.
+pub(crate) fn warning(now_ns: i64, message: String) -> TaskEvent {
+    event(EventKind::TaskHookMessage, now_ns, message)
+}
+
 /// A key of the job file does nothing.
 pub(crate) fn unused_key(now_ns: i64, message: &str) -> TaskEvent {
     let mut event = detail(event(EventKind::UnusedKey, now_ns, message.into()), "message", message);
@@ -52,7 +57,7 @@ pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
     event.details = ByName::from([
         ("exit_code".to_owned(), exit.exit_code.to_string()),
         ("signal".to_owned(), exit.signal.to_string()),
-        ("oom_killed".to_owned(), exit.oom_killed.to_string()),
+        (TaskEvent::OOM_KILLED.to_owned(), exit.oom_killed.to_string()),
     ]);
     if !exit.message.is_empty() {
         event = detail(event, "exit_message", exit.message.clone());
@@ -69,6 +74,13 @@ pub(crate) fn restarting(now_ns: i64, reason: &str, delay_ns: i64) -> TaskEvent 
     let display = if plain { pause } else { format!("{reason} - {pause}") };
     let event = detail(event(EventKind::Restarting, now_ns, display), "restart_reason", reason);
     detail(event, "start_delay", delay_ns.to_string())
+}
+
+/// It has no reason, which only a restart after a crash has.
+pub(crate) fn runs_again(now_ns: i64, delay_ns: i64) -> TaskEvent {
+    let mut event = restarting(now_ns, "", delay_ns);
+    event.display_message = format!("The exit was normal - {}", event.display_message);
+    event
 }
 
 pub(crate) fn not_restarting(now_ns: i64, reason: &str) -> TaskEvent {

@@ -94,6 +94,12 @@ impl Preparation {
             for message in self.site.unused_keys() {
                 self.emit(event::unused_key(now_ns(), &message));
             }
+            if self.site.task.native_for().is_some()
+                && driver.abilities().root == drivers::Root::Host
+                && let Some(why) = super::mesh::native::why_out_of_reach(&self.site.dirs)
+            {
+                self.emit(event::warning(now_ns(), why));
+            }
         }
         directories::make(&self)?;
         self.done("directories");

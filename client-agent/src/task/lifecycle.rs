@@ -61,6 +61,8 @@ pub(crate) struct Rolling {
 pub(crate) struct Policy<'a> {
     pub(crate) restart: &'a RestartPolicy,
     pub(crate) on_success: bool,
+    /// A proxy's first attempt in an interval has no delay, because its whole group waits for it.
+    pub(crate) is_proxy: bool,
     /// A random number in 0..1.
     pub(crate) jitter: f64,
 }
@@ -76,7 +78,7 @@ impl TaskRow {
     }
 
     pub(crate) fn departure(&self) -> Option<Departure> {
-        let withdraws_group = self.killing || self.paused || !self.follows_catalogue;
+        let withdraws_group = self.killing || self.paused || !self.keeps_services;
         (self.phase == Phase::Running && self.standing() != Standing::Staying).then_some(Departure {
             generation: self.generation,
             withdraws_group,
@@ -136,7 +138,7 @@ impl TaskRow {
             return self.die(self.failing, now_ns);
         }
         if self.halting {
-            (self.phase, self.state.last_restart_ns) = (Phase::Pending, now_ns);
+            (self.phase, self.state.last_restart_ns, self.state.first_run_ns) = (Phase::Pending, now_ns, 0);
             return self.start_anew(now_ns);
         }
         if self.paused {
@@ -212,8 +214,15 @@ impl TaskRow {
     fn follow(&mut self, ending: Ending, policy: &Policy<'_>, now_ns: i64) {
         match self.tracker.decide(policy.restart, policy.on_success, ending, now_ns, policy.jitter) {
             Verdict::Done => self.die(false, now_ns),
+            Verdict::Again(delay_ns) => {
+                self.state.push(event::runs_again(now_ns, delay_ns));
+                self.state.first_run_ns = self.state.steady_since_ns();
+                self.state.state = TaskRunState::Pending;
+                self.phase = Phase::Waiting { until_ns: now_ns.saturating_add(delay_ns) };
+            }
             Verdict::Restart { reason, delay_ns } => {
                 self.rolling.crashes += 1;
+                let delay_ns = if policy.is_proxy && self.tracker.is_first_attempt() { 0 } else { delay_ns };
                 self.wait(&reason, delay_ns, now_ns);
             }
             Verdict::Fail { reason } => {
@@ -227,6 +236,7 @@ impl TaskRow {
         self.state.push(event::restarting(now_ns, reason, delay_ns));
         self.state.state = TaskRunState::Pending;
         self.state.restarts += 1;
+        self.state.first_run_ns = 0;
         self.state.last_restart_ns = now_ns;
         self.phase = Phase::Waiting { until_ns: now_ns.saturating_add(delay_ns) };
     }
@@ -275,7 +285,7 @@ impl TaskRow {
             self.die(self.failing, now_ns);
         } else {
             self.state.push(event::restarting(now_ns, "The machine was started again", 0));
-            (self.phase, self.state.last_restart_ns) = (Phase::Pending, now_ns);
+            (self.phase, self.state.last_restart_ns, self.state.first_run_ns) = (Phase::Pending, now_ns, 0);
         }
         self.generation = generation;
     }
@@ -311,7 +321,7 @@ mod tests {
     }
 
     fn policy(restart: &RestartPolicy) -> Policy<'_> {
-        Policy { restart, on_success: false, jitter: 0.0 }
+        Policy { restart, on_success: false, is_proxy: false, jitter: 0.0 }
     }
 
     fn begun() -> TaskRow {

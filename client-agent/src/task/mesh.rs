@@ -20,6 +20,7 @@ use workdir::TaskDirs;
 
 use super::config::TaskSite;
 use super::context::TaskContext;
+use super::warnings::Warnings;
 pub(crate) use answers::Lack;
 use answers::Part;
 use source::Source;
@@ -84,14 +85,21 @@ impl Feed {
     }
 
     /// Sends each change to the running proxy, and then stores it. A full disk does not hold up a deny.
-    pub(crate) async fn follow(mut self) {
+    pub(crate) async fn follow(mut self, mut warnings: Warnings) {
         while !self.has_stored && self.next().await.is_err() {}
         let mut delivered = None;
         loop {
             if delivered.as_ref() == Some(&self.settings) {
                 // A missing answer leaves its part as it is.
-                if let Err(error @ (Lack::Undecodable(_) | Lack::Unusable(_))) = self.next().await {
-                    tracing::warn!(alloc = %self.site.alloc.id, %error, "a proxy keeps a part of its old settings");
+                match self.next().await {
+                    Err(error @ (Lack::Undecodable(_) | Lack::Unusable(_))) => {
+                        tracing::warn!(alloc = %self.site.alloc.id, %error, "a proxy keeps a part of its old settings");
+                        warnings.tell(format!(
+                            "The proxy keeps old settings, with which calls may come to fail: {error}"
+                        ));
+                    }
+                    Err(Lack::NoResponse | Lack::Refused(_)) => {}
+                    Ok(()) => warnings.end(),
                 }
                 continue;
             }

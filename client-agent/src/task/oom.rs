@@ -7,7 +7,6 @@ use tokio::time::Instant;
 
 use super::event;
 
-const DETAIL: &str = "oom_kills";
 /// The exit code after SIGKILL.
 const KILLED: i64 = 137;
 /// How long a killed process with much memory may take to end.
@@ -46,14 +45,14 @@ pub(crate) fn killed(now_ns: i64, kills: u64) -> TaskEvent {
     let what = if kills == 1 { "a process".to_owned() } else { format!("{kills} processes") };
     let text = format!("OOM kill: the kernel has killed {what} of the task for lack of memory");
     let mut event = event::told(EventKind::Driver, now_ns, &text);
-    event.details.insert(DETAIL.to_owned(), kills.to_string());
+    event.details.insert(TaskEvent::OOM_KILLS.to_owned(), kills.to_string());
     event
 }
 
 /// The kills since the task's last start that its events name.
 pub(super) fn told(state: &TaskState) -> u64 {
     let mut of_run = state.events.iter().rev().take_while(|event| event.kind != EventKind::Started);
-    of_run.find_map(|event| event.details.get(DETAIL)?.parse().ok()).unwrap_or(0)
+    of_run.find_map(|event| event.details.get(TaskEvent::OOM_KILLS)?.parse().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -12,6 +12,9 @@ const DELAYED: &str = "Exceeded allowed attempts, applying a delay";
 const NONE_ALLOWED: &str = "Policy allows no restarts";
 const UNRECOVERABLE: &str = "Error was unrecoverable";
 
+/// Short, and long enough that a task which ends at once keeps neither its node nor the servers busy.
+const AFTER_NORMAL_EXIT_NS: i64 = 1_000_000_000;
+
 /// Maximum jitter as a fraction of the delay.
 const JITTER: f64 = 0.25;
 
@@ -31,6 +34,8 @@ pub(crate) enum Ending {
 pub(crate) enum Verdict {
     /// The task has completed successfully.
     Done,
+    /// Its exit was normal, and it starts again after this delay, ns. That is no restart.
+    Again(i64),
     Restart {
         reason: String,
         delay_ns: i64,
@@ -49,6 +54,10 @@ pub(crate) fn restarts_on_success(job_type: &JobType, role: &TaskRole) -> bool {
 }
 
 impl RestartTracker {
+    pub(crate) fn is_first_attempt(&self) -> bool {
+        self.count == 1
+    }
+
     /// Decides whether to restart. `jitter` is in 0..1.
     pub(crate) fn decide(
         &mut self,
@@ -60,6 +69,9 @@ impl RestartTracker {
     ) -> Verdict {
         if ending == Ending::Success && !on_success {
             return Verdict::Done;
+        }
+        if ending == Ending::Success && policy.clean_exit_is_normal {
+            return Verdict::Again(with_jitter(AFTER_NORMAL_EXIT_NS, jitter));
         }
         let fails = policy.mode != RestartMode::Delay;
         if policy.attempts <= 0 && fails {
@@ -75,8 +87,7 @@ impl RestartTracker {
         }
         self.count += 1;
         if self.count <= policy.attempts {
-            let spread = (policy.delay_ns as f64 * JITTER * jitter.clamp(0.0, 1.0)) as i64;
-            let delay_ns = policy.delay_ns.saturating_add(spread);
+            let delay_ns = with_jitter(policy.delay_ns, jitter);
             return Verdict::Restart { reason: WITHIN_POLICY.into(), delay_ns };
         }
         if fails {
@@ -90,6 +101,10 @@ impl RestartTracker {
         let rest = self.interval_start_ns.saturating_add(policy.interval_ns).saturating_sub(now_ns);
         Verdict::Restart { reason: DELAYED.into(), delay_ns: rest.max(0) }
     }
+}
+
+fn with_jitter(delay_ns: i64, jitter: f64) -> i64 {
+    delay_ns.saturating_add((delay_ns as f64 * JITTER * jitter.clamp(0.0, 1.0)) as i64)
 }
 
 #[cfg(test)]
@@ -136,6 +151,7 @@ mod tests {
             let verdict = tracker.decide(&policy(attempts, mode), on_success, ending, 7 * SECOND, 1.0);
             let shown = match verdict {
                 Verdict::Done => "done".to_owned(),
+                Verdict::Again(delay_ns) => format!("again {delay_ns}"),
                 Verdict::Restart { delay_ns, .. } => format!("restart {delay_ns}"),
                 Verdict::Fail { reason } => format!("fail {reason}"),
             };

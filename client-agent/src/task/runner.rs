@@ -266,7 +266,12 @@ impl TaskRunner {
 
     fn policy<'a>(&self, task: &'a Task) -> Policy<'a> {
         let on_success = restart::restarts_on_success(&self.alloc.borrow().job.kind, &self.role);
-        Policy { restart: &task.restart_policy, on_success, jitter: self.context.jitter() }
+        Policy {
+            restart: &task.restart_policy,
+            on_success,
+            is_proxy: self.role.proxy,
+            jitter: self.context.jitter(),
+        }
     }
 
     fn note_exit(&mut self, exit: &ExitResult) {

@@ -19,6 +19,7 @@ use super::config::TaskSite;
 use super::context::TaskContext;
 use super::kept;
 use super::template_data::Subscription;
+use super::warnings::Warnings;
 use caller::Caller;
 
 /// The last names, for a start while no server answers. Only a task that has short names has this file.
@@ -65,18 +66,25 @@ pub(super) async fn follow(
     driver: Arc<dyn Driver>,
     config: TaskConfig,
     mut alloc: watch::Receiver<Arc<Allocation>>,
+    mut warnings: Warnings,
 ) {
     let (mut subscription, mut has_failed) = (Subscription::of_node(&context.answers), false);
     loop {
         let caller = Caller::of(&alloc.borrow_and_update().job, &context.node.now());
         let names = current(&mut subscription, &config, &caller).await;
         if let Err(error) = write(driver.as_ref(), &config, &names).await {
-            if !std::mem::replace(&mut has_failed, true) {
+            // One failure may be that of a container which has just ended.
+            if std::mem::replace(&mut has_failed, true) {
+                warnings.tell(format!(
+                    "The short names in /etc/hosts are stale, because the agent cannot write that file: {error}"
+                ));
+            } else {
                 tracing::warn!(task = config.label, %error, "cannot update the short names in /etc/hosts");
             }
             sleep(RETRY_DELAY).await;
         } else {
             has_failed = false;
+            warnings.end();
             tokio::select! {
                 () = subscription.changed() => {}
                 // A new version may have other services, and leave this task running.

@@ -182,6 +182,7 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
             (String::new(), About::Mesh(Read::MayHaveLeaf(&name).to_string()))
         }
         Query::Nodes(NodeQuery::Routes(list)) => (String::new(), About::Routes(list)),
+        Query::Nodes(NodeQuery::Ingress(part)) => (String::new(), About::Ingress(part)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
     DataQuestion { number, namespace, alloc_id, task, about: Some(about) }
@@ -223,8 +224,10 @@ impl Subscription {
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
             let by_task = match &query {
-                Query::Nodes(NodeQuery::Mesh(path)) => matches!(Read::parse(path), Some(Read::Leaf { .. })),
-                Query::Nodes(NodeQuery::MayHaveLeaf(_)) => true,
+                Query::Nodes(NodeQuery::Mesh(path)) => {
+                    matches!(Read::parse(path), Some(Read::Leaf { .. } | Read::Instances(_)))
+                }
+                Query::Nodes(NodeQuery::MayHaveLeaf(_) | NodeQuery::Ingress(_)) => true,
                 Query::Variable { .. } | Query::Variables { .. } | Query::Nodes(_) => inner.per_task,
                 _ => false,
             };

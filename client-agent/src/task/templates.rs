@@ -218,7 +218,9 @@ impl Templates {
     async fn can_reuse(&self, waiting: &[usize]) -> bool {
         let has_file = |at: &usize| {
             let place = self.site.locate(&self.templates[*at].dest_path);
-            place.is_ok_and(|place| self.site.root.open().is_ok_and(|tree| tree.find(&place).is_ok()))
+            place.is_ok_and(|place| {
+                self.site.root.open().is_ok_and(|tree| render::has_file(&tree, &place, self.written.get(at)))
+            })
         };
         if self.stage != Stage::InMemory && !waiting.iter().all(has_file) {
             return false;

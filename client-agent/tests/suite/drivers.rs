@@ -247,6 +247,37 @@ async fn survives(kit: TestDriver) {
     drop(agent);
 }
 
+/// A task that is shutting down gets no second signal from the next agent.
+async fn is_signalled_once(kit: TestDriver) {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let first = home.process(&server);
+    let script = "trap 'echo signal' INT TERM; echo ready; while :; do sleep 0.05; done";
+    let id = kit.place(&server, "slow", kit.task(script)).await;
+    until_ready(&home, &server, id).await;
+    server.stop(id);
+    until_says(&home, id, "stdout", "signal").await;
+    if [DOCKER.driver, "podman"].contains(&kit.driver) {
+        let note = home.allocs().join(format!("{id}/.drover/t/docker.stop"));
+        eventually("the note of the signal", || note.metadata().ok().filter(|note| note.len() > 0)).await;
+    }
+    first.kill();
+    let _second = home.process(&server);
+    server.until(id, ClientStatus::Complete).await;
+    assert_eq!(output(&home, id, "stdout"), "ready\nsignal\n", "{}", kit.driver);
+    server.change(|inner| inner.allocs.clear());
+    Remains::of(&home, &[id]).until_none().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restarted_agent_repeats_no_kill_signal() {
+    let container = async {
+        if image::made() {
+            is_signalled_once(DOCKER).await;
+        }
+    };
+    tokio::join!(is_signalled_once(RAW_EXEC), container);
+}
+
 /// Killing a supervisor kills its task, including processes that left the session.
 async fn loses_its_supervisor(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);

@@ -112,6 +112,19 @@ async fn a_changed_file_restarts_its_task_with_its_variables() {
 }
 
 #[tokio::test]
+async fn a_file_that_was_emptied_as_by_a_power_cut_is_written_again_at_the_next_start() {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.agent(&server).await;
+    let env = Template { envvars: true, ..template("env", "KEY=one\n", "restart") };
+    let mut task = with(shell("t", "echo is $KEY >> local/seen; : > local/env; exit 1"), vec![env]);
+    (task.restart_policy.attempts, task.restart_policy.delay_ns) = (1, 0);
+    (task.restart_policy.interval_ns, task.restart_policy.render_templates) = (i64::MAX / 4, true);
+    let id = server.place(&batch("emptied", vec![task])).await;
+    until_written(home.allocs().join(id.to_string()).join("t/local/seen"), "is one\nis one\n").await;
+    agent.shutdown().await;
+}
+
+#[tokio::test]
 async fn invalid_template_fails_its_task() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;

@@ -18,3 +18,7 @@ pub use policy::{Block, Policy};
 pub use right::Right;
 pub use rights::{Rights, Workload};
 pub use scope::Scope;
+
+/// The variable of the namespace `default` in which the servers keep the URLs for notifications. No token has any right
+/// to it, and no user can write this path.
+pub const NOTIFICATIONS_VARIABLE: &str = "nomad/notifications";

@@ -99,8 +99,16 @@ impl Rights {
             || self.workload.is_some() && !self.granted(Scope::Namespace, namespace).denies()
     }
 
+    /// True if these are the rights of a task in the namespace.
+    pub fn is_task_in(&self, namespace: &str) -> bool {
+        self.workload.as_ref().is_some_and(|workload| workload.namespace == namespace)
+    }
+
     /// Decides for one variable. Only a rule for the exact path overrides what a task may read by itself.
     pub fn variable(&self, namespace: &str, path: &str, capability: Capability) -> bool {
+        if path == crate::NOTIFICATIONS_VARIABLE {
+            return false;
+        }
         if self.management {
             return true;
         }

@@ -8,7 +8,7 @@ use crate::time::rfc3339_or_null;
 shape! {
     /// All that needs attention in a region, as far as the caller may read it.
     AttentionList {
-        /// The servers come first, then nodes, volumes and jobs.
+        /// The servers come first, then nodes, volumes, jobs and hosts.
         "Items" items: Vec<Attention>,
         /// How many more there are. Of each subject 1,000 are listed, and each namespace gets a part of those.
         "Omitted" omitted: u64,
@@ -21,11 +21,11 @@ shape! {
     Attention {
         /// What the operator should do.
         "Advice" advice: String,
-        /// The id of the job, node or volume, the name of the server, or the accessor id of the token.
+        /// The id of the job, node or volume, the name of the server or host, or the accessor id of the token.
         "ID" id: String,
         /// What is wrong, such as `unhealthy`, `crash loop` or `not placed`. More kinds may come.
         "Kind" kind: String,
-        /// The namespace of a job or volume.
+        /// The namespace of a job, volume or host.
         "Namespace" namespace: String,
         /// The subject's further conditions, the worst first.
         "Others" others: Vec<OtherCondition>,
@@ -34,7 +34,7 @@ shape! {
         /// When it began, in RFC 3339. Null in the first half minute, and for warnings and other subjects than jobs, nodes
         /// and servers.
         "Since" since: Option<String>,
-        /// `job`, `node`, `server`, `machine`, `volume`, `token`, `backup` or `replication`.
+        /// `job`, `node`, `server`, `machine`, `volume`, `host`, `token`, `backup` or `replication`.
         "Subject" subject: String,
         /// Since when all has been well again, in RFC 3339. It is listed for a minute from then on.
         "WellSince" well_since: Option<String>,
@@ -54,6 +54,11 @@ shape! {
     Acknowledged {
         /// The kinds that no longer need attention. Empty if the job has no condition about a past event.
         "Kinds" kinds: Vec<String>,
+    }
+    /// The result of letting a job's stops go on.
+    Proceeding {
+        /// The names of the members that they no longer wait for. Empty if nothing has waited.
+        "Without" without: Vec<String>,
     }
 }
 

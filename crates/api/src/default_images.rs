@@ -7,8 +7,6 @@ use gotext::version::{Flavour, Version};
 /// The ingress's proxy. Before 3.7.9, a visitor could make another visitor get the wrong response (CVE-2026-71324), and
 /// 3.7.13 fixes CVE-2026-88008.
 pub const TRAEFIK: &str = "traefik:v3.7.13";
-/// The ingress's ACME client.
-pub const LEGO: &str = "goacme/lego:v4.35.2";
 /// The task of the example that `job init` writes.
 pub const EXAMPLE: &str = "busybox:1";
 

@@ -47,9 +47,15 @@ shape! {
         "Groups" groups: Vec<GroupExplanation>,
         /// Why the job will not reach its desired allocations by itself. Empty while it may.
         "Halted" halted: String,
+        /// Why each of the job's first ten hosts that need attention does.
+        "HostTroubles" host_troubles: Vec<String> = empty,
         "ID" id: String,
         "Index" index: u64,
+        /// The ids of the protected allocations that a drain cannot move, while all other members of their groups serve.
+        "KeptByDrain" kept_by_drain: Vec<String> = empty,
         "Namespace" namespace: String,
+        /// The ids of the running allocations that do not serve, which every stop takes first.
+        "NotServing" not_serving: Vec<String> = empty,
         /// The entries of `Waits`, each with its kind and its outlook.
         "Notices" notices: Vec<Notice>,
         /// If a stopped rolling restart halts the job, the ids of the allocations that have stopped it.

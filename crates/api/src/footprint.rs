@@ -12,6 +12,7 @@ use crate::ingress;
 /// Each thing has the name of the first group that has it.
 #[derive(Debug, Default)]
 pub struct Footprint<'a> {
+    /// Each with its path, if the tag has one.
     pub hosts: BTreeMap<&'a str, &'a str>,
     /// In lower case.
     pub services: BTreeMap<String, &'a str>,
@@ -36,7 +37,7 @@ impl<'a> Footprint<'a> {
             all.services.entry(name).or_insert(group);
         }
         for group in &job.task_groups {
-            for host in group.all_services().flat_map(|service| ingress::hosts(&service.tags)) {
+            for host in group.all_services().flat_map(|service| ingress::places(&service.tags)) {
                 all.hosts.entry(host).or_insert(&group.name);
             }
             for port in group.ports().filter(|port| port.value > 0 && !port.ignore_collision) {

@@ -1,16 +1,16 @@
 //! The syntax of the tag `https=HOST`, and of the list that gives hosts to namespaces. See `docs/internals/ingress.md`.
 
+pub mod status;
+mod tag;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
+pub use model::ingress::{ACME_JOB, NAMESPACE, PROXY_JOB};
 use model::job::Service;
 use model::{Job, TaskGroup};
 use sorting::Inserted;
-
-/// The namespace of the ingress's jobs and variables.
-pub const NAMESPACE: &str = "ingress";
-pub const PROXY_JOB: &str = "ingress-proxy";
-pub const ACME_JOB: &str = "ingress-acme";
+pub use tag::{InvalidTag, LOGINS, Options, Tag, is_range, near_miss};
 
 /// A host is part of the paths of variables, which have at most 128 bytes.
 const HOST_BYTES_MAX: usize = 120;
@@ -18,14 +18,19 @@ const LABEL_BYTES_MAX: usize = 63;
 const HOST_RULE: &str =
     "expected a DNS name in lower case such as shop.example.com, with at most 120 characters";
 
-/// What a tag asks for, which may be malformed. `None` for other tags.
+/// The host that a tag asks for, which may be malformed. `None` for other tags.
 pub fn asked_host(tag: &str) -> Option<&str> {
-    tag.strip_prefix("https=")
+    tag::place(tag)?.split('/').next()
 }
 
 /// The well-formed hosts that these tags ask for.
 pub fn hosts(tags: &[String]) -> impl Iterator<Item = &str> {
     tags.iter().filter_map(|tag| asked_host(tag)).filter(|host| is_host(host))
+}
+
+/// The same hosts, each with its path if it has one.
+pub fn places(tags: &[String]) -> impl Iterator<Item = &str> {
+    tags.iter().filter(|tag| asked_host(tag).is_some_and(is_host)).filter_map(|tag| tag::place(tag))
 }
 
 pub fn is_host(text: &str) -> bool {
@@ -52,11 +57,18 @@ pub fn warnings(job: &Job) -> Vec<String> {
     let mut warnings = Vec::new();
     for service in services(job) {
         let lacks_label = service.port_label.bytes().all(|byte| byte.is_ascii_digit());
-        for host in service.tags.iter().chain(service.canary_tags.iter()).filter_map(|tag| asked_host(tag)) {
-            let why = if !is_host(host) && !host.contains("${") {
-                HOST_RULE
+        let lists: [&[String]; 2] = [&service.tags, &service.canary_tags];
+        let read: BTreeMap<_, _> = lists.into_iter().flat_map(Tag::all).inserted();
+        for tag in lists.into_iter().flatten() {
+            let read = read.get(tag.as_str());
+            let Some(host) = asked_host(tag).or(read.map(|read| read.host.as_str())) else { continue };
+            let fault = read.map_or_else(|| tag::fault_of_place(tag), |read| read.options.clone().err());
+            let why = if let Some(fault) =
+                fault.filter(|fault| *fault == InvalidTag::Apart || !tag.contains("${"))
+            {
+                fault.to_string()
             } else if lacks_label || !service.address.is_empty() {
-                "a route needs the label of a port in \"port\", and no \"address\""
+                "a route needs the label of a port in \"port\", and no \"address\"".to_owned()
             } else {
                 continue;
             };
@@ -67,7 +79,7 @@ pub fn warnings(job: &Job) -> Vec<String> {
 }
 
 /// Words such as `default` or `staging=a.example.com,*.b.example.com`. A bare namespace has the pattern `*`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AllowList {
     namespace_by_pattern: BTreeMap<String, String>,
 }

@@ -28,6 +28,7 @@ pub mod metrics;
 pub mod namespaces;
 pub mod node_pools;
 pub mod nodes;
+pub mod notifications;
 pub mod openapi;
 pub mod operator;
 pub mod parse;

@@ -7,6 +7,7 @@ use cloud::{CloudError, Page};
 use url::Url;
 
 use crate::download::Fetched;
+use crate::error::Refusal;
 use crate::request::{FILES_KEY, Mode, Request};
 use crate::{FetchError, staging};
 
@@ -58,12 +59,21 @@ fn is_empty_file(path: &Path) -> bool {
     fs::symlink_metadata(path).is_ok_and(|found| found.is_file() && found.len() == 0)
 }
 
-/// False also if the store gives this caller no list, because an empty object must not need the right to list.
+/// Without a list, only the job can say that it means an empty file. A name such as `app.env` says so too.
 fn is_folder(request: &Request, store: &dyn Store, key: &str) -> Result<bool, FetchError> {
     match list(request, store, &format!("{key}/"), "") {
-        Err(FetchError::Status(400..=405 | 501)) => Ok(false),
+        Err(FetchError::Status(400..=405 | 501)) => match request.mode {
+            Mode::File => Ok(false),
+            Mode::Any if key.rsplit('/').next().is_some_and(has_extension) => Ok(false),
+            Mode::Any | Mode::Dir => Err(Refusal::MayBeFolder(key.to_owned()).into()),
+        },
         answer => Ok(store.page(&answer?).is_ok_and(|page| page != Page::default())),
     }
+}
+
+/// A version, as in `site-1.2`, is none.
+fn has_extension(name: &str) -> bool {
+    name.rsplit_once('.').is_some_and(|(_, ending)| ending.starts_with(char::is_alphabetic))
 }
 
 /// The text of one page of a list.

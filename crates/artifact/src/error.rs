@@ -30,6 +30,15 @@ pub(crate) enum Refusal {
     #[error("git does not fetch from a path of the node; serve the repository, or use a file source")]
     LocalRepository,
     #[error(
+        "mode = \"dir\" needs an archive, because HTTP cannot list a directory; leave mode out for a single file"
+    )]
+    DirectoryOverHttp,
+    #[error(
+        "{0:?} is empty and may be a folder, and the store gives no list of it; grant the permission to list, or \
+         write mode = \"file\" for an empty file"
+    )]
+    MayBeFolder(String),
+    #[error(
         "cannot run git: it is not installed where an unprivileged user may run it; \
          client.artifact.filesystem_isolation_extra_paths allows further directories"
     )]

@@ -18,7 +18,6 @@ use crate::{FetchError, http};
 
 /// The variable in which the downloader gets its token, from the agent's environment or from the fetch process.
 pub(crate) const TOKEN_VARIABLE: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
-pub(crate) const DOMAIN: &str = ".googleapis.com";
 /// A socket's timer is coarse, and must not end a request before the whole download is late.
 const SLACK_MS: u64 = 50;
 
@@ -75,8 +74,8 @@ fn location(url: &Url) -> Option<(String, String)> {
     let path = percent_decode_str(url.path()).decode_utf8_lossy();
     let (_version, rest) = path.strip_prefix("/storage/")?.split_once('/')?;
     let (bucket, name) = rest.split_once('/')?;
-    let is_right =
-        url.host_str()?.ends_with(DOMAIN) && bucket.starts_with(|c: char| c.is_ascii_alphanumeric());
+    let is_right = url.host_str()?.ends_with(artifact_address::GCS_DOMAIN)
+        && bucket.starts_with(|c: char| c.is_ascii_alphanumeric());
     is_right.then(|| (bucket.to_owned(), name.to_owned()))
 }
 

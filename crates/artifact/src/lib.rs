@@ -15,7 +15,6 @@ mod hidden;
 mod http;
 mod isolation;
 mod place;
-mod refusal;
 mod request;
 mod s3;
 mod source;
@@ -26,7 +25,6 @@ use std::io::{Read, Write};
 
 use error::FetchError;
 pub use isolation::{ExtraPath, InvalidExtraPath, Isolation};
-pub use refusal::refusal;
 pub use request::{Limits, Mode, Order, Request};
 use rustix::process::umask;
 

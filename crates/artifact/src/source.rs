@@ -1,23 +1,14 @@
-//! Parses a source in Nomad's syntax: `kind::address//folder?option=value`, or a short form.
+//! An artifact's source: its address, and the options that the address and the job give.
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use artifact_address::Address;
+pub(crate) use artifact_address::Kind;
 use url::Url;
 
 use crate::FetchError;
 use crate::request::Mode;
 use crate::unpack::Packing;
-
-/// How the source is fetched.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Kind {
-    Http,
-    Git,
-    S3,
-    Gcs,
-    File,
-}
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Source {
@@ -34,8 +25,6 @@ pub(crate) struct Source {
 const OWN_OPTIONS: &[&str] = &["checksum", "archive", "filename", "sshkey"];
 /// Options of git that an HTTP server may have too.
 const GIT_OPTIONS: &[&str] = &["ref", "depth"];
-/// Hosts whose repositories may be named without a scheme.
-const FORGES: &[&str] = &["github.com/", "gitlab.com/", "bitbucket.org/"];
 
 /// Parses a source. `job_options` is the job's `options` block, and `mode` its `mode`.
 pub(crate) fn read(
@@ -44,29 +33,15 @@ pub(crate) fn read(
     mode: Mode,
 ) -> Result<Source, FetchError> {
     let text = text.trim();
-    let (forced, rest) = match text.split_once("::") {
-        Some((kind, rest)) if kind.chars().all(|c| c.is_ascii_alphanumeric()) => (Some(kind), rest),
-        _ => (None, text),
-    };
-    let (address, implied) = complete(rest);
-    let (address, folder) = split_folder(&address);
-    let wrong = |why: String| FetchError::new(format!("the source {text:?} cannot be read: {why}"));
-    let mut url = Url::parse(&address).map_err(|error| wrong(error.to_string()))?;
-    let kind = match forced.or(implied).unwrap_or(url.scheme()) {
-        "http" | "https" => Kind::Http,
-        "git" | "ssh" => Kind::Git,
-        "s3" => Kind::S3,
-        "gcs" => Kind::Gcs,
-        "file" => Kind::File,
-        other => return Err(wrong(format!("sources of the kind {other:?} are not supported"))),
-    };
+    let Address { kind, mut url, folder } =
+        text.parse().map_err(|why| FetchError::new(format!("the source {text:?} cannot be read: {why}")))?;
     let mut options = BTreeMap::new();
     let mut query: Vec<(String, String)> = url.query_pairs().into_owned().collect();
     if kind == Kind::Http {
         query.retain(|(name, _)| !job_options.contains_key(name));
         query.extend(job_options.clone());
     }
-    options.extend(query.extract_if(.., |(name, _)| kind.keeps(name)));
+    options.extend(query.extract_if(.., |(name, _)| is_kept(kind, name)));
     options.extend(job_options.clone());
     url.set_query(None);
     if !query.is_empty() {
@@ -81,60 +56,9 @@ pub(crate) fn read(
     Ok(source)
 }
 
-impl Kind {
-    /// Whether an option is for Drover, and not sent to the server.
-    fn keeps(self, option: &str) -> bool {
-        self == Kind::S3
-            || OWN_OPTIONS.contains(&option)
-            || self != Kind::Http && GIT_OPTIONS.contains(&option)
-    }
-}
-
-/// Expands a short form to a full URL and returns the kind that the form implies.
-fn complete(text: &str) -> (String, Option<&'static str>) {
-    if let Some(forge) = FORGES.iter().find(|forge| text.starts_with(**forge)) {
-        let (path, query) = text.split_once('?').map_or((text, ""), |(path, query)| (path, query));
-        let mut parts = path[forge.len()..].splitn(3, '/');
-        let (user, name) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
-        let folder =
-            parts.next().map(|rest| format!("//{}", rest.trim_start_matches('/'))).unwrap_or_default();
-        let name = name.trim_end_matches(".git");
-        let query = if query.is_empty() { String::new() } else { format!("?{query}") };
-        return (format!("https://{forge}{user}/{name}.git{folder}{query}"), Some("git"));
-    }
-    // `git@host:user/repository.git`
-    if !text.contains("://")
-        && let Some((user, rest)) = text.split_once('@')
-        && let Some((host, path)) = rest.split_once(':')
-        && !user.contains('/')
-    {
-        return (format!("ssh://{user}@{host}/{path}"), Some("git"));
-    }
-    if text.split_once('/').is_some_and(|(host, _)| host.ends_with(".amazonaws.com")) {
-        return (format!("https://{text}"), Some("s3"));
-    }
-    if text.split_once('/').is_some_and(|(host, _)| host.ends_with(crate::gcs::DOMAIN)) {
-        return (format!("https://{text}"), Some("gcs"));
-    }
-    if text.starts_with('/') { (format!("file://{text}"), None) } else { (text.to_owned(), None) }
-}
-
-/// Takes `//folder` out of an address.
-fn split_folder(address: &str) -> (String, String) {
-    let (path, query) = match address.split_once('?') {
-        Some((path, query)) => (path, format!("?{query}")),
-        None => (address, String::new()),
-    };
-    let begin = path.find("://").map_or(0, |at| at + 3);
-    // `file:///a` has an empty host.
-    let begin = begin + usize::from(path[begin..].starts_with('/'));
-    match path[begin..].find("//") {
-        Some(at) => {
-            let folder = path[begin + at + 2..].trim_matches('/').to_owned();
-            (format!("{}{query}", &path[..begin + at]), folder)
-        }
-        None => (address.to_owned(), String::new()),
-    }
+/// Whether an option is for Drover, and not sent to the server.
+fn is_kept(kind: Kind, option: &str) -> bool {
+    kind == Kind::S3 || OWN_OPTIONS.contains(&option) || kind != Kind::Http && GIT_OPTIONS.contains(&option)
 }
 
 impl Source {

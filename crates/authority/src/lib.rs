@@ -44,12 +44,23 @@ impl Signer {
         self.sign(root_params(of), &format!("spiffe://{}", self.trust_domain), of, valid)
     }
 
-    /// Certifies the holder of `key` as the service with this URI.
+    /// Certifies the holder of `key` as the service with this URI. Unless `namespace` is empty, it becomes the
+    /// subject's organizational unit, because Consul's readers expect the URI as it is.
     ///
     /// # Errors
     /// The URI is not ASCII.
-    pub fn leaf(&self, uri: &str, key: &PublicKey, valid: Range<i64>) -> Result<Certificate, Error> {
-        self.sign(leaf_params(uri.rsplit('/').next().unwrap_or_default()), uri, key, valid)
+    pub fn leaf(
+        &self,
+        uri: &str,
+        namespace: &str,
+        key: &PublicKey,
+        valid: Range<i64>,
+    ) -> Result<Certificate, Error> {
+        let mut params = leaf_params(uri.rsplit('/').next().unwrap_or_default());
+        if !namespace.is_empty() {
+            params.distinguished_name.push(DnType::OrganizationalUnitName, namespace);
+        }
+        self.sign(params, uri, key, valid)
     }
 
     fn sign(

@@ -14,7 +14,7 @@ fn signer(secret: &str) -> Signer {
 }
 
 fn leaf(signer: &Signer, holder: &str) -> Certificate {
-    signer.leaf(URI, signer.key.derive(holder).public(), 1_000..2_000).unwrap()
+    signer.leaf(URI, "", signer.key.derive(holder).public(), 1_000..2_000).unwrap()
 }
 
 fn decoded(certificate: &Certificate) -> Pem {

@@ -55,6 +55,21 @@ impl<'a> Instance<'a> {
     }
 }
 
+/// Which of a service's instances the mesh or the ingress calls. `least` is the worst health that gets calls.
+///
+/// If no node reports such an instance, these are the unattended ones that had that health at their last report. The
+/// servers cannot tell a stopped agent from a dead machine, so those get no call while another instance can take it.
+pub(crate) fn to_call<'a>(state: &State, all: Vec<Instance<'a>>, least: Health) -> Vec<Instance<'a>> {
+    let (healthy, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.health() >= least);
+    if !healthy.is_empty() {
+        return healthy;
+    }
+    others
+        .into_iter()
+        .filter(|one| one.service.health() >= least && state.is_unattended(one.service))
+        .collect()
+}
+
 /// Docker, the CNI bridge and Podman use these subnets on every machine, unless an operator has chosen others.
 fn is_of_default_bridge(address: &str) -> bool {
     let octets = address.parse().map(|address: Ipv4Addr| address.octets());

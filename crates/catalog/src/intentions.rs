@@ -53,10 +53,12 @@ pub fn verdict(state: &State, source: &str, destination: &str) -> (bool, String)
 /// Why no instance would take a call, if none would.
 pub fn lack_of_instances(state: &State, name: &str) -> Option<String> {
     let all = state.mesh_instances(name);
-    if all.iter().filter_map(|one| Instance::of(state, one)).any(|one| one.health() != Health::Critical) {
+    let mut instances = all.iter().filter_map(|one| Instance::of(state, one));
+    if instances.any(|one| one.health() != Health::Critical) || crate::has_last_resorts(state, None, name) {
         return None;
     }
     let why = match all.len() {
+        0 if state.is_mesh_gateway(name) => return Some(model::mesh::GATEWAY_TAKES_NO_CALLS.to_owned()),
         0 if state.services_everywhere(name).all(|service| service.service_name != name) => {
             "none is registered"
         }

@@ -3,13 +3,14 @@
 
 mod agent;
 mod encoder;
+mod for_callers;
 mod instance;
 pub mod intentions;
 pub mod keys;
 mod listed_tags;
 mod lists;
 mod query;
-mod routes;
+pub mod routes;
 mod shapes;
 mod short_names;
 mod templates;
@@ -20,10 +21,10 @@ use state::State;
 
 pub use encoder::Encoder;
 use encoder::Items;
+pub use for_callers::{Asker, Offered, has_last_resorts, mesh_instances_for};
 pub use instance::{Instance, node_address};
 pub use listed_tags::{TRAEFIK_PREFIX, listed_tags};
 pub use query::Query;
-pub use routes::Routes;
 pub use short_names::ShortNames;
 
 /// A snapshot as one caller may see it.

@@ -1,157 +1,176 @@
 //! Decides which job has each host that a tag `https=HOST` asks for, and where its requests go.
 //! See `docs/internals/ingress.md`.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod claims;
+mod for_templates;
+mod route;
+mod traefik;
 
-use api::ingress::{self, AllowList};
-use model::mesh::Entrance;
-use model::service_registration::Health;
-use model::{Job, JobKey, Node, ServiceRegistration};
-use serde_json::{Value, json};
-use sorting::Inserted;
+use std::collections::BTreeMap;
+
+use api::ingress::AllowList;
+use model::Job;
+use model::ingress::ROUTES_MAX;
+use sorting::SliceOrder;
 use state::State;
 
-use crate::Instance;
+use claims::Claim;
+use route::Room;
+pub use route::{Backend, Route};
+
+/// One job with many wrong tags does not hide another's refusal, and one namespace hides no other's.
+const REFUSALS_OF_JOB_MAX: usize = 20;
+const REFUSALS_OF_NAMESPACE_MAX: usize = 100;
+
+/// What the operator has decided.
+pub struct Rules<'a> {
+    pub allowed: &'a AllowList,
+    /// The most routes of a namespace.
+    pub limit: usize,
+    /// A namespace that the reader does not see keeps its hosts, and has no routes.
+    pub sees_namespace: &'a dyn Fn(&str) -> bool,
+    pub logins: &'a Logins<'a>,
+}
+
+/// Gives the users of a namespace's variable as lines of `htpasswd`, or why there are none.
+pub type Logins<'a> = dyn Fn(&str, &str) -> Result<Vec<String>, String> + 'a;
 
 /// It holds no index, so its hash changes only when a proxy has to act.
 #[derive(Default, Hash)]
-pub struct Routes<'a> {
-    by_host: BTreeMap<&'a str, Route<'a>>,
-    /// Why tags of jobs that are not stopped lead nowhere, in whole sentences.
-    refusals: BTreeSet<String>,
-    /// The `ip:port` of the ACME client, if that is local to another machine.
-    unreachable: BTreeSet<String>,
+pub struct Routes {
+    pub hosts: BTreeMap<String, Host>,
+    /// By namespace. Stopped jobs have none.
+    pub refusals: BTreeMap<String, Vec<Refusal>>,
 }
 
 #[derive(Hash)]
-struct Route<'a> {
-    namespace: &'a str,
-    job_id: &'a str,
-    /// An instance is registered on its own port, whatever its health is.
-    is_registered: bool,
-    /// The `ip:port` of each instance whose checks pass, and that the proxy's machine reaches.
-    backends: BTreeSet<String>,
+pub struct Host {
+    pub namespace: String,
+    /// By path, which is empty for the whole host.
+    pub routes: BTreeMap<String, Route>,
 }
 
-/// One job's request for one host.
-struct Claim<'a> {
-    job: &'a Job,
-    instances: Vec<&'a ServiceRegistration>,
+/// Why a tag leads nowhere.
+#[derive(Hash, PartialEq, Eq)]
+pub struct Refusal {
+    pub host: String,
+    pub job_id: String,
+    pub sentence: String,
 }
 
-/// The host, whether the job is stopped, and its create index and id. So the strongest claim to a host comes first.
-type Rank<'a> = (&'a str, bool, u64, &'a str);
+/// A host with the claim that has won each of its paths.
+type Won<'a> = (String, BTreeMap<String, Claim<'a>>);
 
-impl<'a> Routes<'a> {
-    /// The routes of a proxy on this node. A namespace that the caller does not see keeps its hosts, and has no routes.
-    pub fn of(
-        state: &'a State,
-        proxy: &Node,
-        allowed: &'a AllowList,
-        sees_namespace: &dyn Fn(&str) -> bool,
-    ) -> Self {
-        let namespaces = allowed.namespaces().into_iter().filter(|name| sees_namespace(name)).inserted();
-        let mut routes = Routes { unreachable: unreachable_challenges(state, proxy), ..Routes::default() };
-        for ((host, ..), claim) in claims(state, &namespaces) {
-            if allowed.namespace_of(host) != Some(claim.job.namespace.as_str()) {
-                routes.refuse(host, claim.job, "the allow list does not give that host to its namespace");
-            } else if let Some(owner) = routes.by_host.get(host).map(|route| route.job_id) {
-                routes.refuse(host, claim.job, &format!("the older job {owner:?} has that host"));
+impl Host {
+    /// True if it has an instance of any health.
+    pub fn is_registered(&self) -> bool {
+        self.routes.values().any(|route| route.instances > 0)
+    }
+}
+
+impl Routes {
+    pub fn of(state: &State, rules: &Rules<'_>) -> Routes {
+        let mut routes = Routes::default();
+        let mut in_turns = Vec::new();
+        for (namespace, claims) in claims::by_namespace(state, rules) {
+            let mut hosts = Vec::from_iter(routes.owners(state, rules, namespace, claims));
+            hosts.order_by_key(|(_, paths)| paths.values().map(Claim::rank).min());
+            let mut count = 0;
+            for (host, paths) in hosts {
+                if count + paths.len() > rules.limit {
+                    let why = format!("its namespace has the limit of {} hosts and paths", rules.limit);
+                    paths.iter().for_each(|(path, claim)| routes.refuse(&host, path, claim.job, &why));
+                } else {
+                    count += paths.len();
+                    in_turns.push((count, namespace, (host, paths)));
+                }
+            }
+        }
+        // The namespaces take turns, so the limit for all costs only those that have the most.
+        in_turns.order_by_key(|(count, ..)| *count);
+        let (mut count, mut rooms) = (0, BTreeMap::<&str, Room>::new());
+        for (_, namespace, (host, paths)) in in_turns {
+            count += paths.len();
+            if count > ROUTES_MAX {
+                let why = format!("the ingress has the limit of {ROUTES_MAX} hosts and paths");
+                paths.iter().for_each(|(path, claim)| routes.refuse(&host, path, claim.job, &why));
             } else {
-                routes.add(state, proxy, host, claim);
+                routes.add(state, rules, rooms.entry(namespace).or_default(), namespace, (host, paths));
             }
         }
         routes
     }
 
-    /// The result of the template function `httpsRoutes`.
-    pub fn to_json(&self) -> Value {
-        let routes = self.by_host.iter().map(|(host, route)| {
-            json!({
-                "Host": host, "Namespace": route.namespace, "JobID": route.job_id,
-                "Registered": route.is_registered, "Backends": route.backends,
-            })
-        });
-        json!({"Routes": Value::from_iter(routes), "Refusals": self.refusals, "Unreachable": self.unreachable})
+    /// True if a change of allocations alone can change the routes: an unattended instance may be replaced.
+    pub fn follows_allocations(&self) -> bool {
+        self.hosts.values().flat_map(|host| host.routes.values()).any(|route| route.is_last_resort)
     }
 
-    fn add(&mut self, state: &State, proxy: &Node, host: &'a str, Claim { job, instances }: Claim<'a>) {
-        let mut route = Route {
-            namespace: &job.namespace,
-            job_id: &job.id,
-            is_registered: false,
-            backends: BTreeSet::new(),
-        };
-        for service in instances {
-            let Some(alloc) = state.alloc(service.alloc_id) else { continue };
-            // With `ignore_collision`, a port may be another allocation's.
-            let mut ports = alloc.resources.ports.iter().filter(|port| !port.shared);
-            if !ports.any(|port| port.host_ip == service.address && i64::from(port.value) == service.port) {
-                let why = format!(
-                    "the service {:?} is not on a port that its allocation has on the node",
-                    service.service_name
-                );
-                self.refuse(host, job, &why);
+    /// Gives each path to one job, and refuses the others.
+    fn owners<'a>(
+        &mut self,
+        state: &State,
+        rules: &Rules<'_>,
+        namespace: &str,
+        claims: claims::Claims<'a>,
+    ) -> BTreeMap<String, BTreeMap<String, Claim<'a>>> {
+        let mut hosts = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for ((host, path), rivals) in claims {
+            let mut rivals = Vec::from_iter(rivals.into_values());
+            if rules.allowed.namespace_of(&host) != Some(namespace) {
+                let why = "the allow list does not give that host to its namespace";
+                rivals.iter().for_each(|claim| self.refuse(&host, &path, claim.job, why));
                 continue;
             }
-            route.is_registered = true;
-            let serves =
-                |one: Instance<'_>| one.health() == Health::Passing && one.is_reachable_from(state, proxy);
-            if Instance::of(state, service).is_some_and(serves) {
-                route.backends.insert(gotext::host_port(&service.address, service.port));
+            let owner = claims::owner(state, &host, &rivals);
+            for later in &rivals[owner + 1..] {
+                let place = if path.is_empty() { "host" } else { "path" };
+                if !rivals[0].job.stop && !later.job.stop {
+                    self.refuse(
+                        &host,
+                        &path,
+                        later.job,
+                        &format!("the older job {:?} has that {place}", rivals[0].job.id),
+                    );
+                }
             }
+            hosts.entry(host).or_default().insert(path, rivals.swap_remove(owner));
         }
-        self.by_host.insert(host, route);
+        hosts
     }
 
-    fn refuse(&mut self, host: &str, job: &Job, why: &str) {
-        if !job.stop {
-            self.refusals.insert(format!(
-                "The job {:?} in {} gets no route for {host}: {why}.",
-                job.id, job.namespace
-            ));
+    fn add(
+        &mut self,
+        state: &State,
+        rules: &Rules<'_>,
+        room: &mut Room,
+        namespace: &str,
+        (host, paths): Won<'_>,
+    ) {
+        let mut routes = BTreeMap::new();
+        for (path, claim) in paths {
+            let (route, faults) = Route::of(state, rules, room, &claim);
+            faults.iter().for_each(|why| self.refuse(&host, &path, claim.job, why));
+            routes.insert(path, route);
         }
+        self.hosts.insert(host, Host { namespace: namespace.to_owned(), routes });
     }
-}
 
-/// The ACME client names its own address in a variable, which every proxy reads.
-fn unreachable_challenges(state: &State, proxy: &Node) -> BTreeSet<String> {
-    let mut addresses = BTreeSet::new();
-    for alloc in state.allocs_of_job(&JobKey::new(ingress::NAMESPACE, ingress::ACME_JOB)) {
-        let Some(node) = state.node(alloc.node_id).filter(|node| node.machine() != proxy.machine()) else {
-            continue;
-        };
-        let is_local = |ip: &str| node.resources.networks.iter().any(|one| one.ip == ip && one.is_local());
-        let ports = alloc.resources.ports.iter().filter(|port| is_local(&port.host_ip));
-        addresses.extend(ports.map(|port| gotext::host_port(&port.host_ip, port.value)));
-    }
-    addresses
-}
-
-/// A job's own tags keep its hosts while it has no instance. Registrations add the tags of canaries and of earlier
-/// versions, and those that a node has interpolated.
-fn claims<'a>(state: &'a State, namespaces: &BTreeSet<&'a str>) -> BTreeMap<Rank<'a>, Claim<'a>> {
-    let mut claims = BTreeMap::new();
-    let mut add = |host: &'a str, job: &'a Job, instance: Option<&'a ServiceRegistration>| {
-        let rank = (host, job.stop, job.create_index, job.id.as_str());
-        claims.entry(rank).or_insert(Claim { job, instances: Vec::new() }).instances.extend(instance);
-    };
-    let jobs = namespaces.iter().flat_map(|namespace| state.jobs_with_prefix(namespace, ""));
-    for (job, _) in jobs.filter(|(job, _)| !job.kind.runs_to_completion()) {
-        for host in ingress::services(job).flat_map(|service| ingress::hosts(&service.tags)) {
-            add(host, job, None);
+    fn refuse(&mut self, host: &str, path: &str, job: &Job, why: &str) {
+        if job.stop {
+            return;
+        }
+        let all = self.refusals.entry(job.namespace.to_string()).or_default();
+        if all.len() >= REFUSALS_OF_NAMESPACE_MAX
+            || all.iter().filter(|refusal| refusal.job_id == job.id).count() >= REFUSALS_OF_JOB_MAX
+        {
+            return;
+        }
+        let sentence =
+            format!("The job {:?} in {} gets no route for {host}{path}: {why}.", job.id, job.namespace);
+        let refusal = Refusal { host: host.to_owned(), job_id: job.id.clone(), sentence };
+        if !all.contains(&refusal) {
+            all.push(refusal);
         }
     }
-    for service in state.services().filter(|service| namespaces.contains(service.namespace.as_str())) {
-        // A sidecar inherits its service's tags, and speaks only the mesh's TLS.
-        if matches!(service.entrance(), Some((_, Entrance::Sidecar { .. }))) {
-            continue;
-        }
-        for host in ingress::hosts(&service.tags) {
-            if let Some(job) = state.job(&JobKey::new(&service.namespace, &service.job_id)) {
-                add(host, job, Some(service));
-            }
-        }
-    }
-    claims
 }

@@ -18,6 +18,7 @@ mod duration;
 mod endpoint;
 mod findings;
 mod flags;
+mod followed_address;
 mod hcl;
 mod ignored;
 mod introduction;
@@ -54,6 +55,7 @@ pub use consul::Consul;
 pub use discovery::{Beside, Discovery, USUAL_CONSUL_URL};
 pub use endpoint::EndpointError;
 pub use flags::Overrides;
+pub use followed_address::{DeviceAddresses, FollowedAddress};
 pub use introduction::ClientIntroduction;
 pub use join::ServerJoin;
 pub use limits::Limits;
@@ -96,6 +98,10 @@ pub struct Config {
     /// safe](networks.md#ipv6).
     #[serde(serialize_with = "endpoint::show_bind_addr")]
     pub bind_addr: String,
+    /// Entries such as `"eth0=10.0.0.1"`. When the machine has lost that address, [the agent takes the device's new
+    /// one](../operate/nodes.md#change-the-ip-address-of-a-node-or-a-server). Nomad has no such key.
+    #[serde(skip_serializing)]
+    pub follow_addresses: Vec<FollowedAddress>,
     /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.
     pub log_level: String,
     /// Log lines as JSON.
@@ -182,6 +188,7 @@ impl Default for Config {
             name: String::new(),
             data_dir: String::new(),
             bind_addr: String::new(),
+            follow_addresses: Vec::new(),
             log_level: "INFO".to_owned(),
             log_json: false,
             log_file: String::new(),

@@ -163,7 +163,7 @@ pub struct Server {
     /// With this block, the leader writes [backups by the clock](../operate/backups.md). Give it to every server. Nomad has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_schedule: Option<super::SnapshotSchedule>,
-    /// With this block, the leader [posts what needs attention](../operate/notifications.md). Give it to every server. Nomad has none.
+    /// With this block, the leader [posts what needs attention](../operate/notifications.md). Give it to every server, or use `drover setup notifications`, whose settings replace it. Nomad has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notifications: Option<super::Notifications>,
 }

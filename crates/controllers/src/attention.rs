@@ -8,7 +8,8 @@ mod watch;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::condition::{ConditionKind, Conditions, Fault, Subject};
-use scheduler::explain::{Findings, Sign, node_faults, signs};
+use model::{JobKey, NodeId};
+use scheduler::explain::{Findings, Sign, node_signs, server_signs, signs};
 use state::{Rule, State};
 
 use crate::leader::Now;
@@ -128,9 +129,9 @@ impl Attention {
 
     fn note_changes(&mut self, state: &State, now_ns: i64) {
         let known = std::mem::replace(&mut self.known, state.clone());
-        let mut subjects = Vec::new();
+        let mut subjects = BTreeSet::new();
         for key in state.jobs_that_differ(&known) {
-            subjects.push(Subject::Job(key.clone()));
+            subjects.insert(Subject::Job(key.clone()));
             // A good run ends the conditions of the earlier ones.
             let succeeded = |state: &State| state.periodic_history(key).map(|history| history.succeeded_ns);
             if succeeded(state) != succeeded(&known) {
@@ -144,11 +145,8 @@ impl Attention {
             subjects.extend(self.watches.keys().cloned());
         }
         for &id in state.nodes_that_differ(&known) {
-            subjects.push(Subject::Node(id));
-            let written = |state: &State| state.node(id).map(|node| node.modify_index);
-            if written(&known).is_some_and(|before| Some(before) != written(state)) {
-                subjects.extend(state.allocs_of_node(id).map(|alloc| Subject::Job(alloc.job_key())));
-            }
+            subjects.insert(Subject::Node(id));
+            subjects.extend(jobs_on_changed_node(state, &known, id).map(Subject::Job));
         }
         for subject in subjects {
             // A large job changes all the time, and each look reads all of it.
@@ -180,14 +178,23 @@ impl Attention {
 
     /// `None` if the subject is gone or has no work to do.
     fn signs_of<'a>(&self, state: &'a State, subject: &Subject, now: Now) -> Option<Vec<Sign<'a>>> {
-        let faults = match subject {
-            Subject::Job(key) => return signs(state, state.job(key)?, now.wall_ns),
-            Subject::Node(id) => node_faults(state, state.node(*id)?),
-            Subject::Server(name) => self.servers.as_ref()?.get(name)?.clone(),
-        };
-        let failures = faults.into_iter().filter(|fault| !fault.kind.is_warning());
-        Some(failures.map(|fault| Sign::new(fault.kind, fault.reason)).collect())
+        match subject {
+            Subject::Job(key) => signs(state, state.job(key)?, now.wall_ns),
+            Subject::Node(id) => Some(node_signs(state, state.node(*id)?)),
+            Subject::Server(name) => Some(server_signs(state, name, self.servers.as_ref()?.get(name)?)),
+        }
     }
+}
+
+/// The jobs on a node whose own row has changed since the `known` state, which can decide whether they serve.
+pub(crate) fn jobs_on_changed_node<'a>(
+    state: &'a State,
+    known: &State,
+    id: NodeId,
+) -> impl Iterator<Item = JobKey> + use<'a> {
+    let written = |state: &State| state.node(id).map(|node| node.modify_index);
+    let has_changed = written(known).is_some_and(|before| Some(before) != written(state));
+    has_changed.then(|| state.allocs_of_node(id)).into_iter().flatten().map(|alloc| alloc.job_key())
 }
 
 /// About how many allocations a look at the subject reads.
@@ -199,9 +206,9 @@ fn size(state: &State, subject: &Subject) -> i64 {
 
 /// True for a job whose signs depend on the time, on another job or on a volume.
 fn changes_unseen(state: &State, subject: &Subject, signs: &[Sign<'_>]) -> bool {
-    use ConditionKind::{CrashLoop, NotRunning, Stalled, WaitsForVolume};
+    use ConditionKind::{CrashLoop, NotRunning, OutOfMemory, Stalled, WaitsForVolume};
     let Subject::Job(key) = subject else { return false };
     state.job(key).is_some_and(|job| job.hold.is_some() && !job.is_queued())
-        || signs.iter().any(|sign| matches!(sign.kind, CrashLoop | Stalled | WaitsForVolume))
+        || signs.iter().any(|sign| matches!(sign.kind, CrashLoop | OutOfMemory | Stalled | WaitsForVolume))
         || signs.iter().map(|sign| sign.kind).min() == Some(NotRunning)
 }

@@ -3,21 +3,22 @@
 //! Services migrate at the pace of their `migrate` block, counted across the cluster. Batch and sysbatch work may run until
 //! the deadline, and system jobs stop last. At the deadline everything that remains is stopped. CSI
 //! plugins wait for the allocations with volumes, also then. A protected group has no deadline, and moves only if it
-//! finds room. The moves of a rebalancing share that pace.
+//! finds room. The moves of a rebalancing and the turns of rolling restarts are decided here too, because all share the
+//! budget of `scheduler::stops`.
 
-mod group;
-mod health;
 mod moves;
 mod plugins;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::{AllocId, JobKey, NodeId};
-use model::{Allocation, JobType, Node};
-use scheduler::places::Places;
+use model::{Allocation, DrainStrategy, JobType, Node};
 use scheduler::protected;
+use scheduler::stops::{self, stays};
 use sorting::Inserted;
-use state::{MoveSteps, State};
+use state::{MoveSteps, Rule, State};
+
+use crate::leader::Now;
 
 /// The drain progress for the leader to write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,7 +27,7 @@ pub struct Drains {
     pub allocs: Vec<AllocId>,
     /// Nodes whose drain is over.
     pub nodes: Vec<NodeId>,
-    /// The steps of surges and of a rebalancing.
+    /// The steps of surges, of a rebalancing and of rolling restarts.
     pub moves: MoveSteps,
 }
 
@@ -34,12 +35,37 @@ pub struct Drains {
 #[derive(Debug, Default)]
 pub struct Drainer {
     nodes: BTreeSet<NodeId>,
+    clocks: BTreeMap<NodeId, DrainClock>,
+}
+
+/// Keeps a jump of the wall clock from ending a drain early.
+#[derive(Debug, Clone, Copy)]
+struct DrainClock {
+    /// A new deadline was computed from the present time, so it gets a new clock.
+    deadline_ns: i64,
+    /// The wall time at monotonic time 0, when this leader first saw that deadline.
+    origin_ns: i64,
+    jumped_ns: i64,
 }
 
 impl Drainer {
     /// Loads all active drains from the state.
     pub fn new(state: &State) -> Self {
-        Drainer { nodes: state.nodes().filter(|node| node.drain.is_some()).map(|node| node.id).inserted() }
+        let nodes = state.nodes().filter(|node| node.drain.is_some()).map(|node| node.id).inserted();
+        Drainer { nodes, clocks: BTreeMap::new() }
+    }
+
+    /// Compares both clocks. Call it before each decision.
+    pub fn note_time(&mut self, state: &State, now: Now) {
+        let origin_ns = now.wall_ns.saturating_sub(now.ticks_ns);
+        self.clocks.retain(|node, _| self.nodes.contains(node));
+        for node in self.nodes.iter().filter_map(|id| state.node(*id)) {
+            let deadline_ns = node.drain.as_ref().map_or(0, |drain| drain.force_deadline_ns);
+            let known = self.clocks.get(&node.id).filter(|clock| clock.deadline_ns == deadline_ns);
+            let first_ns = known.map_or(origin_ns, |clock| clock.origin_ns);
+            let jumped_ns = origin_ns.saturating_sub(first_ns).max(0);
+            self.clocks.insert(node.id, DrainClock { deadline_ns, origin_ns: first_ns, jumped_ns });
+        }
     }
 
     /// Records a node's current state.
@@ -67,16 +93,18 @@ impl Drainer {
         let (mut jobs, mut needed) = (BTreeSet::new(), BTreeSet::new());
         for node in self.nodes.iter().filter_map(|id| state.node(*id)) {
             let Some(drain) = &node.drain else { continue };
+            let now_ns = now_ns - self.clocks.get(&node.id).map_or(0, |clock| clock.jumped_ns);
             let mut left: Vec<&Allocation> = state.left_on(node).collect();
-            let plugins = plugins::take_needed(&mut left, drain, now_ns);
+            let plugins = plugins::take_needed(state, &mut left, drain, now_ns);
             needed.extend(plugins.iter().map(|alloc| alloc.id));
             // It was marked while it was spared, has found no room after all, and needs an evaluation to stop.
-            let unspared = left.iter().filter(|alloc| is_stuck(state, alloc) && !drain.spares(alloc));
-            drains.allocs.extend(unspared.map(|alloc| alloc.id));
-            if drain.forced(now_ns) && left.iter().any(|alloc| drain.spares(alloc)) {
+            drains
+                .allocs
+                .extend(left.iter().filter(|alloc| is_stuck(state, drain, alloc)).map(|alloc| alloc.id));
+            if drain.forced(now_ns) && left.iter().any(|alloc| state.drain_spares(drain, alloc)) {
                 // System jobs stay for as long as it does, because it may need them.
                 for alloc in left.iter().filter(|alloc| stays(alloc) && alloc.job.kind != JobType::System) {
-                    match drain.spares(alloc) {
+                    match state.drain_spares(drain, alloc) {
                         true => jobs.extend((alloc.job.kind == JobType::Service).then(|| alloc.job_key())),
                         false => drains.allocs.push(alloc.id),
                     }
@@ -96,11 +124,14 @@ impl Drainer {
             }
         }
         jobs.extend(state.moving_allocs().map(|alloc| alloc.job_key()));
+        if state.has_rule(Rule::StopsShareOneBudget) {
+            jobs.extend(state.jobs_with_open_rounds().cloned());
+        }
         for job in &jobs {
-            if drains.allocs.len() + drains.moves.begin.len() > max {
+            if drains.allocs.len() + drains.moves.begin.len() + drains.moves.restart.len() > max {
                 break;
             }
-            let drained = of_service(state, job, now_ns, &mut drains.moves);
+            let drained = of_job(state, job, now_ns, &mut drains.moves);
             drains.allocs.extend(drained.into_iter().filter(|id| !needed.contains(id)));
         }
         if drains.allocs.len() > max {
@@ -113,12 +144,12 @@ impl Drainer {
 }
 
 /// Returns the allocations that leave draining nodes now, and adds the job's other steps.
-fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -> Vec<AllocId> {
+fn of_job(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -> Vec<AllocId> {
     // The scheduler stops the allocations of stopped jobs.
     let Some(job) = state.job(key).filter(|job| !job.stop) else {
         return Vec::new();
     };
-    let allocs: Vec<&Allocation> = state.allocs_of_job(key).map(|alloc| &**alloc).collect();
+    let allocs = Vec::from_iter(state.allocs_of_job(key));
     let known = steps.cancel.len();
     moves::settle(state, job, &allocs, now_ns, steps);
     let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().inserted();
@@ -127,28 +158,23 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
         is_drained(alloc) && protected::obstacle(state, job, alloc).is_none()
             || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
     };
-    let places = Places::at(state, job, now_ns);
-    let leaving = job.task_groups.iter().flat_map(|own| {
-        group::leaving(state, job, own, (&allocs, places.of_group(&own.name)), &is_due, now_ns)
-    });
-    let (drained, asked): (Vec<_>, Vec<_>) =
-        leaving.partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
-    steps.begin.extend(asked);
-    drained
+    let next = stops::next_stops(state, job, &allocs, &is_due, now_ns);
+    steps.finish.extend(next.without_surge);
+    steps.restart.extend(next.restarts);
+    let (drained, asked): (Vec<_>, Vec<_>) = next.moves.into_iter().partition(|alloc| is_drained(alloc));
+    steps.begin.extend(asked.iter().map(|alloc| alloc.id));
+    drained.iter().map(|alloc| alloc.id).collect()
 }
 
-/// True for a protected allocation that is marked to migrate, and that no evaluation is about to look at.
-fn is_stuck(state: &State, alloc: &Allocation) -> bool {
+/// True for a protected allocation that is marked to migrate, that this drain does not spare, and that no evaluation is
+/// about to look at.
+fn is_stuck(state: &State, drain: &DrainStrategy, alloc: &Allocation) -> bool {
     !alloc.terminal()
         && alloc.desired_transition.should_migrate()
-        && alloc.is_protected()
+        && drain.unprotects(&alloc.job_key())
+        && state.is_protected(alloc)
         && alloc.client_status != model::ClientStatus::Unknown
         && state
             .evals_of_job(&alloc.job_key())
             .all(|eval| eval.status != model::EvalStatus::Pending || eval.wait_until_ns > 0)
-}
-
-/// True for an allocation that has not been asked to leave its node.
-fn stays(alloc: &Allocation) -> bool {
-    !alloc.terminal() && !alloc.desired_transition.should_migrate()
 }

@@ -24,6 +24,7 @@ use crate::deployment::Deployments;
 use crate::drain::Drainer;
 use crate::heartbeat::{HeartbeatTimes, Heartbeats};
 use crate::periodic::PeriodicJobs;
+use crate::waiting_updates::WaitingUpdates;
 
 /// A mass silence marks all of its nodes down within this time.
 const MASS_SILENCE_SECONDS: i64 = 20 * 60;
@@ -64,6 +65,7 @@ pub struct Leader {
     pub attention: Attention,
     deployments: Deployments,
     drainer: Drainer,
+    waiting_updates: WaitingUpdates,
     periodic: PeriodicJobs,
     wait_for_nodes: WaitForNodes,
     orders: Vec<Order>,
@@ -92,6 +94,7 @@ impl Leader {
             attention: Attention::default(),
             deployments: Deployments::default(),
             drainer: Drainer::new(state),
+            waiting_updates: WaitingUpdates::default(),
             periodic: PeriodicJobs::new(state, now.wall_ns),
             wait_for_nodes: WaitForNodes::new(now.ticks_ns),
             orders: Vec::new(),

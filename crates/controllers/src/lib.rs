@@ -25,5 +25,6 @@ pub mod replica;
 pub mod root_keys;
 pub mod turns;
 pub mod volumes;
+pub mod waiting_updates;
 
 pub use redelivery::REDELIVER_AFTER_MS;

@@ -47,6 +47,7 @@ mod removal;
 mod running;
 mod seccomp;
 mod selinux;
+mod stop_note;
 pub(crate) mod test_endpoint;
 mod usage;
 mod without_effect;

@@ -1,8 +1,10 @@
 //! A command as a child of the agent, with pipes or with a terminal of its own.
 
 mod finish;
+mod guard;
 
 use std::io;
+use std::os::fd::{AsFd, OwnedFd};
 use std::path::PathBuf;
 use std::process::Stdio;
 
@@ -13,10 +15,12 @@ use nix::sched::{CloneFlags, setns};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use pty_process::{OwnedWritePty, Size};
+use supervisor::process::ProcessName;
 use tokio::io::{AsyncRead, AsyncWriteExt};
 use tokio::process::{Child, ChildStdin, Command};
 
 pub use finish::finish;
+pub use guard::Guard;
 
 use crate::Streams;
 
@@ -75,6 +79,10 @@ pub trait Inlet: Send {
     fn close(&mut self) -> BoxFuture<'_, ()>;
     /// Sets the size of its terminal, if it has one.
     fn resize(&mut self, height: u16, width: u16) -> BoxFuture<'_, ()>;
+    /// The command, and another writing end of its input, for a [`Guard`]. A terminal has none.
+    fn second_end(&mut self) -> BoxFuture<'_, Option<(ProcessName, OwnedFd)>> {
+        async { None }.boxed()
+    }
 }
 
 /// A child of this process, with everything in its group.
@@ -115,9 +123,13 @@ impl Drop for Process {
     }
 }
 
-struct Pipe(Option<ChildStdin>);
+struct Pipe(Option<ChildStdin>, Option<ProcessName>);
 
 impl Inlet for Pipe {
+    fn second_end(&mut self) -> BoxFuture<'_, Option<(ProcessName, OwnedFd)>> {
+        async { Some((self.1?, self.0.as_ref()?.as_fd().try_clone_to_owned().ok()?)) }.boxed()
+    }
+
     fn write_all<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, io::Result<()>> {
         async move {
             match &mut self.0 {
@@ -210,8 +222,9 @@ fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
     command.process_group(0).kill_on_drop(true);
     let mut child = command.spawn().map_err(|error| reason(&error))?;
     let (stdout, stderr) = (or_empty(child.stdout.take()), or_empty(child.stderr.take()));
-    let inlet = Box::new(Pipe(child.stdin.take()));
     let group = group(&child);
+    let inlet =
+        Box::new(Pipe(child.stdin.take(), group.and_then(|pid| ProcessName::of_pid(pid.as_raw()).ok())));
     Ok(ExecProcess { child: Box::new(Process { child, group }), inlet, stdout, stderr: Some(stderr) })
 }
 

@@ -227,7 +227,8 @@ pub trait TaskHandle: Send + Sync {
     /// Sends a signal to the task's main process.
     fn signal(&self, signal: i32) -> BoxFuture<'_, Result<(), HandleError>>;
     /// Sends `signal` or the driver's default, then kills the task and its descendants after `timeout_ms`. Returns at
-    /// once; use [`TaskHandle::wait`] for the exit.
+    /// once; use [`TaskHandle::wait`] for the exit. A repetition, also by a later agent, sends no second signal and does
+    /// not prolong the time.
     fn stop(&self, signal: Option<i32>, timeout_ms: u64) -> BoxFuture<'_, Result<(), HandleError>>;
     /// Pins the task to these cores; empty means all. Does nothing if the driver cannot pin.
     fn bind(&self, cores: Vec<u16>) -> BoxFuture<'_, Result<(), HandleError>> {

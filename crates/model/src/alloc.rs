@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub use desired::DesiredAlloc;
 pub use event_kind::EventKind;
 pub use leaving::Leaving;
-pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
+pub use pacing::{AskedMove, Holding, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
 pub use task_state::{TaskRunState, TaskState};
 pub use work::{OUT_OF_TIME, Place};
@@ -227,9 +227,14 @@ impl Allocation {
 
     /// The number in brackets at the end of its name.
     pub fn index(&self) -> Option<u64> {
-        let open = self.name.bytes().rposition(|byte| byte == b'[')?;
-        self.name[open + 1..].strip_suffix(']')?.parse().ok()
+        index_in(&self.name)
     }
+}
+
+/// The number in brackets at the end of the name of an allocation, or of a volume that each allocation has.
+pub fn index_in(name: &str) -> Option<u64> {
+    let open = name.bytes().rposition(|byte| byte == b'[')?;
+    name[open + 1..].strip_suffix(']')?.parse().ok()
 }
 
 /// The name of the `index`th allocation of a group.
@@ -277,6 +282,7 @@ impl AllocUpdate {
             let of_events = task.events.iter_mut().map(|event| &mut event.time_ns);
             let times = of_events.chain([
                 &mut task.started_at_ns,
+                &mut task.first_run_ns,
                 &mut task.last_restart_ns,
                 &mut task.finished_at_ns,
             ]);

@@ -77,9 +77,10 @@ impl Deployment {
         JobKey::new(&self.namespace, &self.job_id)
     }
 
-    /// True if it rolls out this version of this incarnation of its job.
+    /// True if it rolls out this version of this incarnation of its job, or if that version keeps its failure.
     pub fn is_of(&self, job: &Job) -> bool {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
+            || job.kept_failure.as_ref().is_some_and(|kept| kept.deployment_id == self.id)
     }
 
     /// True if each group that it deploys has a healthy allocation, and none has an unhealthy one.
@@ -140,6 +141,11 @@ pub struct GroupDeployment {
 impl GroupDeployment {
     pub fn awaits_promotion(&self) -> bool {
         self.desired_canaries > 0 && !self.promoted
+    }
+
+    /// True if it has a progress deadline that has not begun to run.
+    pub fn lacks_deadline(&self) -> bool {
+        self.progress_deadline_ns > 0 && self.require_progress_by_ns == 0
     }
 
     /// Starts the progress deadline anew, if the group has one. `now_ns` is ns since 1970.

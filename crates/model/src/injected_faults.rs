@@ -104,6 +104,20 @@ pub enum Bug {
     FirmwareIgnored,
     /// After a restore, a group with data is replaced although its node has not reported.
     LateNodeNotAwaited,
+    /// An update takes an allocation for serving because it was found healthy once.
+    UpdateTrustsOldVerdict,
+    /// A drain or a rebalancing leaves the group's budget to the others, and keeps only its own limit.
+    MoveIgnoresBudget,
+    /// A rolling restart does the same.
+    RestartIgnoresBudget,
+    /// An update does the same.
+    UpdateIgnoresBudget,
+    /// A protected group's members that do not serve count as no stops.
+    ProtectedIgnoresIdleMembers,
+    /// A lower count takes an allocation for serving because it was found healthy once.
+    LowerCountTrustsOldVerdict,
+    /// Scaling deploys a version again whose deployment has failed.
+    ScalingDeploysFailure,
     /// The scheduler panics at each job whose id begins with `panic`.
     SchedulerPanics,
 }
@@ -130,7 +144,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 31] = [
+    pub const OF_SCHEDULING: [Bug; 38] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -162,6 +176,13 @@ impl Bug {
         Bug::SilentServerAdmitsCopy,
         Bug::FirmwareIgnored,
         Bug::LateNodeNotAwaited,
+        Bug::UpdateTrustsOldVerdict,
+        Bug::MoveIgnoresBudget,
+        Bug::RestartIgnoresBudget,
+        Bug::UpdateIgnoresBudget,
+        Bug::ProtectedIgnoresIdleMembers,
+        Bug::LowerCountTrustsOldVerdict,
+        Bug::ScalingDeploysFailure,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.

@@ -28,6 +28,7 @@ pub mod own_volumes;
 mod pace;
 pub mod periodic;
 mod preserved;
+mod rollout_marks;
 pub mod scaling;
 pub mod schedule;
 pub mod service;
@@ -73,6 +74,7 @@ pub use network::{Cni, Dns};
 pub use origin::{Cause, Origin};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
 pub use preserved::Preserved;
+pub use rollout_marks::{Excused, KeptFailure};
 pub use scaling::{ScalingEvent, ScalingEvents, ScalingPolicy};
 pub use service::{CheckRestart, Service, ServiceCheck, ServiceWeights};
 pub use submission::JobSubmission;
@@ -246,6 +248,10 @@ pub struct Job {
     pub continues_revision: bool,
     /// True if this release [has worked](crate::Deployment::shows_that_it_works), although it may not be `stable`.
     pub has_worked: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_failure: Option<Box<KeptFailure>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub excused: Option<Box<Excused>>,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,
     /// Index of the first registration. It identifies the job's incarnation: a job that is purged and registered again
@@ -347,6 +353,8 @@ impl Job {
             only_counts: false,
             continues_revision: false,
             has_worked: false,
+            kept_failure: None,
+            excused: None,
             submit_time_ns: 0,
             create_index: 0,
             modify_index: 0,

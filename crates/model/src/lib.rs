@@ -17,6 +17,7 @@ pub mod eval;
 pub mod feature_level;
 pub mod go_duration;
 pub mod id;
+pub mod ingress;
 pub mod injected_faults;
 pub mod job;
 mod keyword;

@@ -26,6 +26,8 @@ pub const INGRESS: &str = "connect-ingress";
 pub const FROM_CONSUL: &str = "drover-from-consul";
 /// The key in the metadata of an intention that was in force when the cluster began to use Consul. It has the action.
 pub const BEFORE_CONSUL: &str = "drover-before-consul";
+pub const GATEWAY_TAKES_NO_CALLS: &str =
+    "that is a gateway, which takes no calls from the mesh; name the service behind it";
 pub const NOT_IN_FORCE: &str = "This cluster uses Consul, whose intentions decide. Drover's take effect only when it \
     leaves Consul, except that a deny from before Consul holds until you delete it or allow the call.";
 
@@ -52,6 +54,9 @@ pub struct Party {
     pub name: String,
     /// The namespace that keeps the name while the intention exists. Empty until one has used the name.
     pub namespace: String,
+    /// A team means a service that it does not run yet. That keeps no other team from the name.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_awaited: bool,
 }
 
 /// True if the intention with this metadata had this action when the cluster began to use Consul.
@@ -81,6 +86,9 @@ pub struct Authority {
     /// The active root as its predecessor has signed it, in PEM; or empty.
     pub cross_signed: String,
     pub former: Vec<Root>,
+    /// A leaf whose day began before this time names no namespace, in seconds since 1970. So an upgrade changes no leaf.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plain_until: Option<i64>,
     pub modify_index: u64,
 }
 

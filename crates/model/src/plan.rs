@@ -60,6 +60,9 @@ pub struct GroupTotal {
     pub group: String,
     pub desired_total: i64,
     pub desired_canaries: i64,
+    /// The update waits for other members, and has no progress deadline yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub starts_deadline: bool,
 }
 
 /// An allocation to stop.

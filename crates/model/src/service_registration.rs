@@ -28,6 +28,9 @@ pub struct ServiceRegistration {
     pub port: i64,
     /// What only DNS and Consul's readers see. A change of it leaves `modify_index` alone. `None` from older agents.
     pub details: Option<Details>,
+    /// Its allocation is lost, and may still run. No list shows it, and only the mesh and the ingress may call it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_lost: bool,
     pub create_index: u64,
     pub modify_index: u64,
 }

@@ -20,10 +20,10 @@ use crate::inner::Inner;
 use crate::known_peers::Direct;
 use crate::leadership::{member_of, members_of};
 use crate::member::Member;
-use crate::membership;
 use crate::network::frame::JoinReply;
 use crate::network::method::Method;
 use crate::network::peers::call;
+use crate::{copy, membership};
 
 /// Interval between rounds while there is no cluster.
 const FORMING: Duration = Duration::from_millis(150);
@@ -93,6 +93,9 @@ async fn step(inner: &Inner) -> bool {
         } else if let Some(leader) = leader_without(inner) {
             tracing::info!(leader = leader.name, "the cluster dropped this server; joining again");
             join(inner, Some(leader)).await;
+        }
+        if !right || copy::is_named_elsewhere(inner) {
+            copy::give_way(inner).await;
         }
         return false;
     }

@@ -8,6 +8,7 @@ use disk::host;
 use model::FeatureLevel;
 use model::injected_faults::{self, Bug};
 use proto::v1::raft_server::RaftServer;
+use snapshot_file::SavedSnapshot;
 use state::{Envelope, State};
 use tokio::sync::watch;
 
@@ -24,7 +25,6 @@ use crate::network::MESSAGE_BYTES;
 use crate::proposal::{Committed, ProposeError};
 use crate::read::ReadError;
 use crate::service::RaftService;
-use crate::snapshot::archive::SavedSnapshot;
 use crate::stats::Stats;
 use crate::subscription::Subscription;
 

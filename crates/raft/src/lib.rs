@@ -18,6 +18,7 @@ mod inner;
 mod known_peers;
 mod last_contact;
 mod leadership;
+mod left_out;
 mod log_types;
 mod member;
 mod membership;
@@ -56,10 +57,6 @@ pub use options::Options;
 pub use proposal::{Committed, ProposeError};
 pub use read::ReadError;
 pub use service::RaftService;
-pub use snapshot::archive::{
-    Origin as SnapshotOrigin, SavedSnapshot, SnapshotArchive, SnapshotInfo, SnapshotRows, TableInfo,
-};
-pub use snapshot::format::SnapshotError;
 pub use start::{StartError, start};
 pub use stats::Stats;
 pub use store::load::{LoadError, StateSource};

@@ -95,6 +95,12 @@ pub(crate) async fn join(inner: &Inner, member: Member) -> JoinReply {
         }
         return objection;
     }
+    let listed = member_of(&inner.core.metrics().borrow(), member.id);
+    if let Some(listed) = listed
+        && let Some(why) = crate::copy::objection(inner, &listed, &member).await
+    {
+        return JoinReply::Refused { why };
+    }
     if let Some(why) = name_taken(inner, &member).await {
         return JoinReply::Refused { why };
     }

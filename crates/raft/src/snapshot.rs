@@ -1,6 +1,5 @@
-//! Snapshot files: their format, their directory, their transfer, and the backups that operators save.
+//! Raft's snapshots: their header, their directory and their transfer. The crate `snapshot-file` has their format.
 
-pub(crate) mod archive;
 pub(crate) mod directory;
 pub(crate) mod file;
-pub(crate) mod format;
+pub(crate) mod header;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use disk::host;
-use futures::future::{BoxFuture, FutureExt, TryFutureExt};
+use futures::future::{BoxFuture, FutureExt};
 use openraft::{Config, SnapshotPolicy};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -71,6 +71,11 @@ pub enum StartError {
         "the data directory is a copy of that of server {name} at {address}; to make this a further machine, run `drover cluster reset` or empty the directory, and join again; to let it replace that server, turn that off for good and remove {mark}"
     )]
     Copy { name: String, address: String, mark: PathBuf },
+    /// This only voter has heard from the survivors of a recovery.
+    #[error(
+        "the cluster was recovered without this server, whose data is out of date; run `drover cluster reset` or remove `server` from its data directory, and join again; if that recovery was a mistake, turn its servers off and remove {mark}"
+    )]
+    LeftOut { mark: PathBuf },
     /// `peers.json` cannot be used.
     #[error("{path}: {why}")]
     Recovery { path: PathBuf, why: std::io::Error },
@@ -183,8 +188,7 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         last_logged: Mutex::new(BTreeMap::new()),
     });
     let raft = Raft { inner };
-    let checks = crate::copy::refuse(&raft.inner).and_then(|()| check_cluster(&raft.inner));
-    if let Err(error) = checks.await {
+    if let Err(error) = check_place(&raft.inner).await {
         raft.shutdown().await;
         return Err(error);
     }
@@ -258,6 +262,13 @@ fn open(options: &Options) -> Result<OnDisk, StartError> {
     }
 }
 
+/// Fails if another server has this one's place, or its cluster has gone on without it.
+async fn check_place(inner: &Inner) -> Result<(), StartError> {
+    crate::left_out::refuse(inner)?;
+    crate::copy::refuse(inner).await?;
+    check_cluster(inner).await
+}
+
 /// Fails if the seeds show that the cluster of the data directory is no more. Any other stranger among them is only logged,
 /// as it is later.
 async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
@@ -274,6 +285,8 @@ async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
         .iter()
         .filter_map(|answer| Some((&answer.greeting.me, answer.cluster.as_ref()?)))
         .filter(|(peer, _)| peer.rpc_addr != inner.options.rpc_advertise)
+        // Such a server is the one that is out of date.
+        .filter(|(_, cluster)| !crate::left_out::is_recovered_from(&mine, cluster))
         .partition(|(_, cluster)| **cluster == mine);
     let mut members = crate::leadership::members_of(&inner.core.metrics().borrow());
     members.retain(|member| member.name != inner.options.name);

@@ -2,6 +2,7 @@
 
 mod attribute;
 mod ipv6;
+mod link;
 mod pipeline;
 mod ranges;
 mod route;
@@ -9,6 +10,7 @@ mod select;
 mod template;
 
 pub use ipv6::global_ipv6_of;
+pub use link::{Link, links};
 pub use route::default_device;
 pub use template::{NO_MATCH, render};
 
@@ -68,6 +70,15 @@ pub fn devices() -> Result<BTreeMap<String, Vec<IpNet>>, String> {
         devices.entry(address.device).or_default().push(address.net);
     }
     Ok(devices)
+}
+
+/// The same without their subnets. It is empty if the kernel does not list its interfaces.
+pub fn device_addresses() -> BTreeMap<String, Vec<IpAddr>> {
+    let mut devices = BTreeMap::<_, Vec<_>>::new();
+    for address in addresses().unwrap_or_default() {
+        devices.entry(address.device).or_default().push(address.net.addr());
+    }
+    devices
 }
 
 /// The address that other machines most likely reach, for a host without an IPv4 default route.

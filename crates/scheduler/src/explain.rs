@@ -2,6 +2,7 @@
 //! It needs only a snapshot, so any server can do it.
 
 mod checks;
+mod children;
 mod condition;
 mod current;
 mod defect;
@@ -13,15 +14,18 @@ mod health;
 mod history;
 mod holds;
 mod left_behind;
+mod maintenance;
 mod members;
 mod nearest;
 mod next_attempt;
 mod notice;
+mod oom_kills;
 mod outcome;
 mod paced;
 mod ports;
 mod reason;
 mod signs;
+mod stop_waits;
 mod volumes;
 mod waiting;
 mod wording;
@@ -44,6 +48,7 @@ use nearest::nearest;
 
 pub use condition::{job_condition, node_condition, node_faults, reported_faults};
 pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first, worst};
+pub(crate) use defect::Defect;
 pub use defect::failing_check_count;
 pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
@@ -51,13 +56,15 @@ pub use findings::Findings;
 pub use health::{Health, failed_placement, node_state, stalls};
 pub use holds::{dependencies, holds};
 pub use left_behind::{data_warnings, left_behind};
+pub use maintenance::{node_signs, server_signs};
 pub use next_attempt::NextAttempt;
 pub use notice::{Notice, Outlook, notices};
 pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
-pub use paced::{may_stall, paced};
+pub use paced::{kept_by_drain, may_stall, paced};
 pub use ports::port_holder;
 pub use reason::shortage;
 pub use signs::{PATIENCE_NS, Sign, Timer, signs};
+pub use stop_waits::{awaited_members, excused_members, kept_idle_members, stop_warning};
 pub use volumes::{missing_host_volumes, pinned_wait, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 

@@ -5,6 +5,7 @@ pub mod datacenter;
 pub mod device;
 pub mod distinct;
 pub mod driver;
+mod ingress;
 pub mod network;
 pub mod quantity;
 pub mod volume;
@@ -35,6 +36,7 @@ pub struct Checker<'a> {
     devices: device::Devices<'a>,
     /// Set if the question is where a new allocation may start, and not whether one may stay.
     waits: Option<waits::Waits>,
+    kept_ports: Option<ingress::KeptPorts>,
 }
 
 impl<'a> Checker<'a> {
@@ -48,12 +50,17 @@ impl<'a> Checker<'a> {
             second: conditions(group.constraints.iter().chain(tasks)),
             devices: device::Devices::of(group),
             waits: None,
+            kept_ports: None,
         }
     }
 
     /// Also applies what keeps new allocations from a node for a while, and stops none.
     pub fn for_placing(state: &State, job: &'a Job, group: &'a TaskGroup) -> Self {
-        Checker { waits: Some(waits::Waits::of(state, job, group)), ..Checker::new(job, group) }
+        Checker {
+            waits: Some(waits::Waits::of(state, job, group)),
+            kept_ports: ingress::KeptPorts::of(state, job, group),
+            ..Checker::new(job, group)
+        }
     }
 
     pub fn devices(&self) -> &device::Devices<'a> {
@@ -64,6 +71,7 @@ impl<'a> Checker<'a> {
     pub fn escapes_class(&self) -> bool {
         self.first.iter().chain(&self.second).any(Condition::escapes_class)
             || network::escapes_class(self.group)
+            || self.kept_ports.is_some()
     }
 
     /// The first reason against a node that holds for its whole class.
@@ -75,7 +83,9 @@ impl<'a> Checker<'a> {
 
     /// The first reason against a node, worded as `ConstraintFiltered` counts it.
     pub fn reason_against(&self, node: &Node) -> Option<String> {
-        self.reason(node, &|_| true).or_else(|| network::reason_against(self.group, node))
+        self.reason(node, &|_| true)
+            .or_else(|| network::reason_against(self.group, node))
+            .or_else(|| self.kept_ports.as_ref()?.reason_against(self.group, node))
     }
 
     fn reason(&self, node: &Node, counts: &dyn Fn(&Condition<'a>) -> bool) -> Option<String> {

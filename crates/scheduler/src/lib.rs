@@ -12,6 +12,7 @@ pub mod rank;
 pub mod rebalance;
 pub mod reconcile;
 pub mod stack;
+pub mod stops;
 
 mod process;
 
@@ -39,6 +40,8 @@ pub struct Decision {
     pub blocked: Option<Evaluation>,
     /// Evaluations for delayed rescheduling, disconnected nodes and preempted jobs.
     pub follow_ups: Vec<Evaluation>,
+    /// The updates that wait until other members of their groups serve.
+    pub waits: Vec<stops::StopWait>,
 }
 
 impl Decision {

@@ -10,10 +10,17 @@ use state::State;
 
 pub use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
 use crate::reconcile::{ReconcileInput, reconcile};
+use crate::stops::StopWait;
 
 /// What becomes of each place of a job unless an operator acts.
 pub struct Places {
     groups: BTreeMap<String, Vec<Place>>,
+    /// The updates that wait until other members of their groups serve.
+    pub waits: Vec<StopWait>,
+    /// An evaluation would take an update a step further.
+    pub has_update_step: bool,
+    /// The time for which they hold, ns since 1970.
+    pub now_ns: i64,
     /// Where in its group each allocation's place is. Most readers never ask.
     of_alloc: OnceLock<BTreeMap<AllocId, usize>>,
 }
@@ -32,8 +39,13 @@ impl Places {
             now_ns,
             without_room: &BTreeMap::new(),
         };
-        let groups = reconcile(&input).into_iter().map(|group| (group.name, group.places)).inserted();
-        Places { groups, of_alloc: OnceLock::new() }
+        let mut changes = reconcile(&input);
+        let waits = changes.iter_mut().filter_map(|group| group.wait.take()).collect();
+        let has_update_step = changes
+            .iter()
+            .any(|group| !group.in_place.is_empty() || group.places.iter().any(Place::is_updated_now));
+        let groups = changes.into_iter().map(|group| (group.name, group.places)).inserted();
+        Places { groups, waits, has_update_step, now_ns, of_alloc: OnceLock::new() }
     }
 
     /// The places at the time of the job's last news. That needs no clock, so every server gives the same answer. A wait

@@ -181,9 +181,10 @@ impl<'a> PlanBuilder<'a> {
         // Fall back to the job's newest deployment, which the CLI monitors after the evaluation.
         let newest =
             || self.state.latest_deployment(&self.plan.job).map_or(DeploymentId::NIL, |newest| newest.id);
-        // The success of an earlier version would pass for that of one which waits.
-        let (own, waits) = (self.deployment_id, self.job.is_some_and(|job| job.hold.is_some()));
-        self.eval.deployment_id = if own.is_nil() && !waits { newest() } else { own };
+        // The success of an earlier version would pass for that of one which waits, and a failure for that of a new count.
+        let has_none = self.job.is_some_and(|job| job.hold.is_some() || job.kept_failure.is_some());
+        let own = self.deployment_id;
+        self.eval.deployment_id = if own.is_nil() && !has_none { newest() } else { own };
         // Block only for queued allocations. A new feasible node triggers its own evaluation.
         let failed = self.eval.queued_allocations.values().any(|&queued| queued > 0);
         let limited = self.eval.failed_tg_allocs.values().any(|metric| !metric.quota_exhausted.is_empty());
@@ -203,7 +204,8 @@ impl<'a> PlanBuilder<'a> {
             self.eval.blocked_eval = blocked.id;
         }
         self.reevaluate_preempted_jobs();
-        Decision { plan: self.plan, eval: self.eval, blocked, follow_ups: self.follow_ups }
+        let waits = changes.iter().filter_map(|group| group.wait.clone()).collect();
+        Decision { plan: self.plan, eval: self.eval, blocked, follow_ups: self.follow_ups, waits }
     }
 
     /// The node classes on which freed capacity would help, and whether it may help on any.

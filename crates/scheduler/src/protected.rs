@@ -2,14 +2,16 @@
 
 use model::id::Seed;
 use model::job::Store;
-use model::{Allocation, Job};
+use model::{Allocation, Job, TaskGroup};
 use state::State;
 
 use crate::stack::{PlacementHints, Stack};
 
 /// Why an allocation of a service stays on its draining node. `None` if it may move, or is not protected.
 pub fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<String> {
-    let group = state.is_spared_by_drain(alloc).then(|| job.group(&alloc.task_group)).flatten()?;
+    let may_be_spared = |group: &&TaskGroup| group.protected || alloc.runs_protected_version();
+    let group =
+        job.group(&alloc.task_group).filter(may_be_spared).filter(|_| state.is_spared_by_drain(alloc))?;
     if group.data().iter().any(|data| data.store == Store::Disk { migrates: false }) {
         return Some("its sticky disk would stay behind".to_owned());
     }

@@ -100,7 +100,7 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup, living: &Living<'_>) ->
         () if living.is_changing => "allocations of the job are moving or being updated",
         // The replacements would change what is best, and an empty place uses up `max_parallel`.
         () if is_short => "some of its allocations are missing",
-        () if surges && crate::explain::quota_against(state, job, group).is_some() => {
+        () if surges && group.count == 1 && crate::explain::quota_against(state, job, group).is_some() => {
             "its quota has no room for the extra allocation of a surge"
         }
         () => return None,

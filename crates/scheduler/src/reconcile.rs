@@ -24,6 +24,8 @@ use state::State;
 pub use job::reconcile;
 use place::Place;
 
+use crate::stops::StopWait;
+
 /// An allocation to place.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PlacementRequest {
@@ -74,8 +76,8 @@ pub struct GroupChanges {
     pub(crate) timers: BTreeMap<AllocId, (i64, Trigger)>,
     /// The changes need a deployment.
     pub rolls_out: bool,
-    /// The update cannot go on before a place has found a node.
-    pub awaits_room: bool,
+    /// Set if the update cannot go on before other members serve.
+    pub wait: Option<StopWait>,
     /// Healthy allocations that the deployment asks for.
     pub total: i64,
     /// Canaries that the deployment asks for.

@@ -84,6 +84,7 @@ impl Delivery<'_> {
         let mut requests = VecDeque::from(self.refusals.requests(batch));
         while let Some(mut request) = requests.pop_front() {
             let lines = count_lines(&request);
+            self.sink.health.sent_lines.add(lines);
             match self.sender.send(&request).await? {
                 Reply::Written => self.sink.progress.lock().note_sent(&request, lines),
                 Reply::Taken => self.move_past(&request, lines),
@@ -124,9 +125,11 @@ impl Delivery<'_> {
         self.move_past(request, lines - rejected);
     }
 
-    fn move_past(&mut self, request: &[Part], shipped_lines: u64) {
+    /// The sink has responded to the request, and has taken this many of its lines.
+    fn move_past(&mut self, request: &[Part], taken_lines: u64) {
+        self.sink.health.confirmed_lines.add(taken_lines);
         self.refusals.note_taken(request);
-        self.sink.progress.lock().note_sent(request, shipped_lines);
+        self.sink.progress.lock().note_sent(request, taken_lines);
         self.confirm();
     }
 

@@ -14,7 +14,12 @@ const LOSS_SHOWN: Duration = Duration::from_secs(600);
 
 pub(crate) struct Health {
     pub(crate) sink: String,
+    /// Each attempt counts, whatever becomes of it.
+    pub(crate) sent_lines: Counter,
+    /// The agent is done with these, and will not send them again.
     pub(crate) shipped_lines: Counter,
+    /// The sink has said that it has these. Syslog cannot say so.
+    pub(crate) confirmed_lines: Counter,
     pub(crate) rejected_lines: Counter,
     lost_bytes: Counter,
     troubles: Mutex<Troubles>,
@@ -42,6 +47,8 @@ impl Health {
         Health {
             sink: sink.to_owned(),
             shipped_lines: counter("nomad.client.logs.shipped_lines"),
+            sent_lines: counter("nomad.client.logs.sent_lines"),
+            confirmed_lines: counter("nomad.client.logs.confirmed_lines"),
             rejected_lines: counter("nomad.client.logs.rejected_lines"),
             lost_bytes: counter("nomad.client.logs.lost_bytes"),
             troubles: Mutex::default(),

@@ -53,7 +53,7 @@ async fn pass_on(proxy: &Proxy, mut caller: Secured) -> io::Result<()> {
 
 async fn admit<'a>(proxy: &'a Proxy, caller: &Secured) -> Result<(TcpStream, Slot<'a>), (Refusal, String)> {
     let (now, plain) = (proxy.now(), |refusal| (refusal, String::new()));
-    if !now.settings.callers.allow(&caller.service) {
+    if !now.settings.callers.allow_holder(&caller.service, &caller.namespace) {
         return Err(plain(Refusal::Denied));
     }
     // Other callers would not try another instance, and count on the group's `shutdown_delay`.

@@ -37,8 +37,8 @@ pub(crate) async fn both_ways(
     slot: Slot<'_>,
 ) {
     let forbidden = proxy.until(|now| {
-        let is_denied =
-            matches!(slot.holder, Holder::Service(_)) && !now.settings.callers.allow(&peer.service);
+        let is_denied = matches!(slot.holder, Holder::Service(_))
+            && !now.settings.callers.allow_holder(&peer.service, &peer.namespace);
         is_denied.then_some(Refusal::Denied).or((now.tls.era != peer.era).then_some(Refusal::Distrusted))
     });
     let sides = [

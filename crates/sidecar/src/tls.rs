@@ -60,6 +60,7 @@ pub(crate) struct Tls {
 pub(crate) struct Secured {
     pub(crate) stream: Box<TlsStream<Wire>>,
     pub(crate) service: String,
+    pub(crate) namespace: String,
     pub(crate) is_drover: bool,
     pub(crate) era: u64,
 }
@@ -147,6 +148,7 @@ impl Tls {
             is_drover: session.alpn_protocol() == Some(PROTOCOL),
             stream: Box::new(stream),
             service: leaf.service,
+            namespace: leaf.namespace,
             era: self.era,
         })
     }

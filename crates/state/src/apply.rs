@@ -331,6 +331,7 @@ impl<'a> Tx<'a> {
         self.count_in_job(&key, old.as_deref(), &alloc);
         self.follow_alloc(old.as_deref(), &alloc);
         self.follow_claims(old.as_deref(), &alloc);
+        self.settle_tentative_claims(&alloc);
         if matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown)
             && self.has_rule(Rule::DisconnectedNodesGoDown)
         {
@@ -342,7 +343,7 @@ impl<'a> Tx<'a> {
             self.state.room_freed.insert(class, self.index);
         }
         if alloc.client_status.terminal() {
-            self.remove_services_of(alloc.id);
+            self.end_services_of(&alloc);
         }
         self.dirty.push(RowKey::alloc(&alloc));
         self.touch_table(Table::Allocs);
@@ -381,6 +382,9 @@ impl<'a> Tx<'a> {
         let node = Arc::new(node);
         self.ensure_node_pool(&node.node_pool);
         let old = self.state.store_node(node.clone());
+        if !node.is_unreachable() && old.as_ref().is_none_or(|old| old.is_unreachable()) {
+            self.forget_lost_services_on(node.id);
+        }
         self.follow_plugins(old.as_deref(), Some(&node));
         self.tell_of_host_volumes(old.as_deref(), Some(&node));
         self.dirty.push(RowKey::node(node.id));
@@ -403,7 +407,7 @@ impl<'a> Tx<'a> {
             for key in touched {
                 self.admit_children(&key);
                 self.release_dependents(&key);
-                self.grant_restarts(&key);
+                self.settle_rounds(&key);
             }
         }
     }

@@ -107,6 +107,10 @@ pub enum Refusal {
     NodePoolHasNodes { name: String },
     #[error("can not set node's scheduling eligibility to eligible while it is draining")]
     NodeIsDraining,
+    #[error("the allocation cannot be held or released: {why}")]
+    CannotHold { why: String },
+    #[error("the allocation is not held")]
+    NotHeld,
     #[error("another agent has just become this node")]
     NodeIsHeld,
     #[error("the service mesh has just changed; try again")]

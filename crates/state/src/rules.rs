@@ -146,6 +146,29 @@ pub enum Rule {
     RemovedKeysAreRecorded,
     /// A node's registration claims the volumes that jobs have brought to it. Before, no job could bring one.
     JobsBringVolumes,
+    /// The leader gives the turns of a rolling restart, and a paced stop is dropped if another has overtaken it. Before,
+    /// `apply` gave the turns, and each kind of stop had its own limit.
+    StopsShareOneBudget,
+    /// An allocation is protected as soon as its job's newest version says so. Before, only its own version counted.
+    ProtectionCountsAtOnce,
+    /// A version that scales a failed one keeps that failure. Before, it was deployed.
+    ScalingKeepsFailure,
+    /// An operator's removal of a machine gives up its allocations. Before, those with `replace = false` were awaited.
+    RemovalGivesAllocationsUp,
+    /// Batch work that a restore gives up stays finished if its tasks have ended. Before, it counted as lost, and ran again.
+    GivenUpWorkStaysFinished,
+    /// A tag changes nothing else of its version. Before, an older version became `pending`.
+    TagsKeepTheStatus,
+    /// The registrations of a lost allocation stay, unlisted, until its node returns. Before, they were removed.
+    LostServicesAreRemembered,
+    /// A name in the mesh ends with its namespace, a team holds only names that its jobs have used, and a leaf says whose
+    /// name it has. Before, any intention held its names for good.
+    MeshNamesFollowTheirUse,
+    /// A protected allocation that ends without having started gives up the claim that it has made. Before, that stayed.
+    OnlyStartsPin,
+    /// After a restore to new servers, each group with data that no node runs waits for an operator. Before, only one did
+    /// that was known to have left its node.
+    NewServersHoldAllData,
 }
 
 impl Rule {
@@ -214,7 +237,19 @@ impl Rule {
             ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
                 FeatureLevel::RELEASE_0_5
             }
-            RemovedKeysAreRecorded | UnreadableVolumesStay | JobsBringVolumes => FeatureLevel::RELEASE_0_6,
+            RemovedKeysAreRecorded
+            | UnreadableVolumesStay
+            | JobsBringVolumes
+            | StopsShareOneBudget
+            | ProtectionCountsAtOnce
+            | ScalingKeepsFailure
+            | RemovalGivesAllocationsUp
+            | GivenUpWorkStaysFinished
+            | LostServicesAreRemembered
+            | MeshNamesFollowTheirUse
+            | OnlyStartsPin
+            | NewServersHoldAllData
+            | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }
 }

@@ -11,12 +11,14 @@ pub(crate) mod membership;
 pub(crate) mod mesh;
 pub(crate) mod pacing;
 pub(crate) mod progress;
+mod protection;
 mod quota;
 mod retention;
 pub(crate) mod revisions;
 mod root_keys;
 mod schedule;
 pub(crate) mod seek;
+mod services;
 pub(crate) mod standing;
 pub(crate) mod takeover;
 mod volume_claims;
@@ -31,7 +33,7 @@ use model::condition::{Conditions, Subject};
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
 use model::job::{JobSubmission, ScalingEvents};
 use model::plan::{Placement, Plan};
-use model::{Allocation, Deployment, Evaluation, FeatureLevel, Job, Node, RootKey, ServiceRegistration};
+use model::{Allocation, Deployment, Evaluation, FeatureLevel, Job, Node, RootKey};
 
 use crate::command::restore::RestorePart;
 use crate::table::Table;
@@ -308,18 +310,6 @@ impl State {
         allocs.filter(move |alloc| !alloc.client_status.terminal() && !ignored(alloc))
     }
 
-    /// True if a drain wants the allocation gone, and may stop it only for a replacement.
-    pub fn is_spared_by_drain(&self, alloc: &Allocation) -> bool {
-        self.node(alloc.node_id).and_then(|node| node.drain.as_ref()).is_some_and(|drain| drain.spares(alloc))
-    }
-
-    /// True for a protected allocation that the drainer has told to move, and that runs on for lack of room.
-    pub fn waits_to_be_drained(&self, alloc: &model::Allocation) -> bool {
-        !alloc.terminal()
-            && alloc.leaving() == Some(model::alloc::Leaving::Drain)
-            && self.is_spared_by_drain(alloc)
-    }
-
     pub fn is_on_draining_node(&self, alloc: &Allocation) -> bool {
         self.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
     }
@@ -327,41 +317,6 @@ impl State {
     /// Allocations that an evaluation made, by id.
     pub fn allocs_of_eval(&self, eval: EvalId) -> impl Iterator<Item = &Arc<Allocation>> {
         self.allocs.of_eval(eval)
-    }
-
-    /// An allocation's service registrations, by name.
-    pub fn services_of_alloc(&self, alloc: AllocId) -> impl Iterator<Item = &Arc<ServiceRegistration>> {
-        self.services.of_alloc(alloc)
-    }
-
-    /// Registrations of one service, by id.
-    pub fn services_named<'a>(
-        &'a self,
-        namespace: &str,
-        service: &str,
-    ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
-        self.services.starting_with(&crate::table::services::prefix(namespace, service))
-    }
-
-    /// Registrations of a service in all namespaces, without regard to case.
-    pub fn services_everywhere<'a>(
-        &'a self,
-        service: &str,
-    ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
-        self.services.everywhere(service)
-    }
-
-    /// Registrations of one namespace, by name and id.
-    pub fn services_of_namespace<'a>(
-        &'a self,
-        namespace: &str,
-    ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
-        self.services.starting_with(&format!("{namespace}\0"))
-    }
-
-    /// All registrations, by namespace, name and id.
-    pub fn services(&self) -> impl Iterator<Item = &Arc<ServiceRegistration>> {
-        self.services.starting_with("")
     }
 
     // ----- deployments -----

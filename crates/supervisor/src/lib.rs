@@ -13,6 +13,7 @@ pub mod cgroups;
 pub mod cores;
 mod exit_result;
 pub mod files;
+pub mod guard;
 pub mod launch;
 pub mod log_writer;
 mod output;
@@ -67,8 +68,8 @@ const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs a supervisor and returns its exit status. `args` is `<spec.json>`, optionally after `supervisor`. The
-/// subcommands `launch` and `beside` run the launcher (`launch.rs`), and `fetch` fetches an artifact. Call this before
-/// starting any thread.
+/// subcommands `launch` and `beside` run the launcher (`launch.rs`), `guard` guards an exec session, and `fetch` fetches
+/// an artifact. Call this before starting any thread.
 pub fn supervisor_main(args: Vec<OsString>) -> i32 {
     let mut rest: Vec<OsString> = args;
     if rest.first().is_some_and(|first| first == "supervisor") {
@@ -79,6 +80,7 @@ pub fn supervisor_main(args: Vec<OsString>) -> i32 {
         [word] if word == "fetch" => return artifact::main(),
         [word] if word == launch::BESIDE => return launch::launch(None),
         [word, path] if word == launch::TASK => return launch::launch(Some(Path::new(path))),
+        [word, pid, start_ticks] if word == guard::GUARD => return guard::guard(pid, start_ticks),
         [path] => path,
         _ => return EXIT_USAGE,
     };

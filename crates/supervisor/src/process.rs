@@ -4,8 +4,16 @@
 
 use std::fs;
 use std::io;
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
 
+use nix::fcntl::OFlag;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
+
+/// How far down the children of a process are looked for.
+const GENERATIONS_MAX: usize = 16;
 
 /// One process of this boot of the host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +86,40 @@ pub fn find(matches: impl Fn(&Stat) -> bool) -> Vec<ProcessName> {
         matches(&stat).then_some(ProcessName { pid, start_ticks: stat.start_ticks })
     })
     .collect()
+}
+
+/// A child that has left the process's session is found by its parent.
+pub fn kill_with_descendants(pid: i32) {
+    let (mut family, mut known) = (std::collections::BTreeSet::from([pid]), 0);
+    for _ in 0..GENERATIONS_MAX {
+        if std::mem::replace(&mut known, family.len()) == family.len() {
+            break;
+        }
+        let found = find(|stat| stat.session == pid || family.contains(&stat.parent));
+        family.extend(found.iter().map(|process| process.pid));
+    }
+    // All stop first, or a reader in a pipeline could see the end of a writer that was killed before it.
+    for signal in [Signal::SIGSTOP, Signal::SIGKILL] {
+        for pid in &family {
+            // It may already have exited.
+            let _ = kill(Pid::from_raw(*pid), signal);
+        }
+    }
+}
+
+/// A writing end of the pipe from which a process in this container reads its standard input.
+///
+/// `None` unless its parent, which is the engine's, has that pipe too. The command may have opened another by now.
+pub fn open_input_in_container(pid: i32, container: &str) -> Option<fs::File> {
+    fs::read_to_string(format!("/proc/{pid}/cgroup")).ok().filter(|groups| groups.contains(container))?;
+    let with = |flags: OFlag| fs::File::options().write(true).custom_flags(flags.bits()).clone();
+    // This handle opens nothing, so a device that the command has put there comes to no harm.
+    let handle = with(OFlag::O_PATH).open(format!("/proc/{pid}/fd/0")).ok()?;
+    let input = handle.metadata().ok().filter(|input| input.file_type().is_fifo())?;
+    let of_parent = fs::read_dir(format!("/proc/{}/fd", stat(pid).ok()?.parent)).ok()?.flatten();
+    let mut of_parent = of_parent.filter_map(|entry| fs::metadata(entry.path()).ok());
+    of_parent.find(|file| (file.dev(), file.ino()) == (input.dev(), input.ino()))?;
+    with(OFlag::O_NONBLOCK).open(format!("/proc/self/fd/{}", handle.as_raw_fd())).ok()
 }
 
 /// This process's descriptors above 2. One of them was used for the listing, and is closed again.

@@ -33,6 +33,8 @@ struct Inner {
     start: StartRecord,
     exit: Option<ExitRecord>,
     acknowledged: bool,
+    /// The task has had its kill signal. A new agent asks again, and many programs take a second one for "end at once".
+    is_stopping: bool,
     /// The main process's pid until it is reaped. After that, the pid must not be signalled.
     alive: Option<i32>,
     /// Connections, numbered so that a closed one can be removed.
@@ -42,8 +44,15 @@ struct Inner {
 
 impl Shared {
     pub(super) fn new(start: StartRecord, monitor: Option<PathBuf>) -> Self {
-        let inner =
-            Inner { start, exit: None, acknowledged: false, alive: None, peers: Vec::new(), peers_seen: 0 };
+        let inner = Inner {
+            start,
+            exit: None,
+            acknowledged: false,
+            is_stopping: false,
+            alive: None,
+            peers: Vec::new(),
+            peers_seen: 0,
+        };
         Shared { inner: Mutex::new(inner), monitor, changed: Condvar::new() }
     }
 
@@ -103,7 +112,8 @@ impl Shared {
                 if signal == 0 || timeout_ms == 0 {
                     return self.end();
                 }
-                if !self.monitor.as_deref().is_some_and(power_down) {
+                let is_repeated = std::mem::replace(&mut self.inner.lock().is_stopping, true);
+                if !is_repeated && !self.monitor.as_deref().is_some_and(power_down) {
                     self.signal(signal);
                 }
                 let shared = Arc::clone(self);

@@ -183,7 +183,8 @@ impl LogSpec {
 pub enum Request {
     /// Send a signal to the main process.
     Signal { signal: i32 },
-    /// Send a signal; after the timeout, or at once when `signal` is 0, end every process of the task.
+    /// Send a signal; after the timeout, or at once when `signal` is 0, end every process of the task. A repetition
+    /// sends no signal, and the earliest deadline counts.
     Stop { signal: i32, timeout_ms: u64 },
     /// Pin the task to these cores; empty means all.
     Bind { cores: Vec<u16> },

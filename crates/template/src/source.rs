@@ -87,6 +87,8 @@ pub enum NodeQuery {
     MayHaveLeaf(String),
     /// The routes of the tags `https=HOST`, for this allow list of namespaces.
     Routes(String),
+    /// A part of what the proxy of Drover's ingress and its node need.
+    Ingress(String),
 }
 
 /// A search of all namespaces, without regard to case.

@@ -3,6 +3,7 @@
 //! It does not judge a response's status, and no error quotes a URL or a header.
 
 mod error;
+mod own_roots;
 mod request;
 mod response;
 
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant};
 use http::StatusCode;
 use parking_lot::Mutex;
 use rustls::pki_types::CertificateDer;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::{RootCerts, TlsConfig};
 use url::Url;
 
 pub use error::OutboundError;
@@ -30,7 +31,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 pub struct Outbound {
     timeout: Duration,
     silence_max: Option<Duration>,
-    roots: RootCerts,
+    /// `None` for the machine's.
+    roots: Option<Vec<CertificateDer<'static>>>,
     skips_verification: bool,
     uses_proxy: bool,
     follows_redirects: bool,
@@ -51,7 +53,7 @@ impl Outbound {
         Outbound {
             timeout,
             silence_max: None,
-            roots: RootCerts::PlatformVerifier,
+            roots: None,
             skips_verification: false,
             uses_proxy: true,
             follows_redirects: false,
@@ -64,10 +66,10 @@ impl Outbound {
         Outbound { silence_max: Some(silence), ..self }
     }
 
-    /// Trusts only these CAs.
+    /// Trusts only these certificates, and those that they have issued.
     pub fn trusting(self, certificates: &[CertificateDer<'_>]) -> Outbound {
-        let roots = certificates.iter().map(|certificate| Certificate::from_der(certificate).to_owned());
-        Outbound { roots: roots.into(), ..self }
+        let roots = certificates.iter().map(|certificate| certificate.clone().into_owned());
+        Outbound { roots: Some(roots.collect()), ..self }
     }
 
     /// With `true`, accepts any certificate.
@@ -123,7 +125,7 @@ impl Outbound {
         }
         let proxy = settings.proxy.as_deref().map(ureq::Proxy::new).transpose();
         let tls = TlsConfig::builder()
-            .root_certs(self.roots.clone())
+            .root_certs(RootCerts::PlatformVerifier)
             .disable_verification(self.skips_verification)
             .unversioned_rustls_crypto_provider(Arc::new(crate::provider()));
         let config = ureq::Agent::config_builder()
@@ -139,7 +141,10 @@ impl Outbound {
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_per_read(self.silence_max)
             .timeout_per_write(self.silence_max);
-        let agent = ureq::Agent::from(config.build());
+        let agent = match self.roots.as_ref().filter(|_| !self.skips_verification) {
+            Some(roots) => own_roots::agent(config.build(), roots)?,
+            None => ureq::Agent::from(config.build()),
+        };
         *last_agent = Some((settings, agent.clone()));
         Ok(agent)
     }

@@ -19,6 +19,7 @@ use crate::{ConnectionSlot, Patience, Peer, Port, Role, Silence, Transport};
 
 /// The kernel takes no more bytes while this many wait to be sent. A write that goes on then shows that the peer has
 /// received some, and a small message does not wait behind megabytes.
+#[cfg(target_os = "linux")]
 const UNSENT_MAX: u32 = 32 << 10;
 
 /// An open connection. With TLS, what is written is sure to be sent only after a flush.
@@ -97,7 +98,10 @@ impl Stream {
     /// The socket refuses an option.
     pub fn end_when_silent(&mut self, patience: Patience) -> io::Result<()> {
         self.silence = Some(Box::new(Silence::new(patience)));
-        socket2::SockRef::from(self.tcp()).set_tcp_notsent_lowat(UNSENT_MAX)
+        // Only agents call this, and they run on Linux.
+        #[cfg(target_os = "linux")]
+        socket2::SockRef::from(self.tcp()).set_tcp_notsent_lowat(UNSENT_MAX)?;
+        Ok(())
     }
 
     /// Passes on the result of a read or a write, or fails it if it waits for a silent peer.

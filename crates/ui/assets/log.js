@@ -95,6 +95,7 @@ class Viewer {
     this.problem = "";
     connect("logs", { page: this.section.dataset.page }, (message) => {
       if (message.error) this.problem = message.error;
+      this.busy = message.busy;
       if (message.data) {
         this.lines = lines;
         lines.add(message);
@@ -122,7 +123,7 @@ class Viewer {
     const { screen, errors, controls } = this;
     const [pattern, all] = [this.pattern(), this.paused ?? this.lines.all];
     const state = this.paused ? "Paused." : all.length ? "Following." : "Waiting for output.";
-    this.status.textContent = this.problem || state;
+    this.status.textContent = this.problem || this.busy || state;
     // The text that came with the page stays until the first line arrives.
     if (!all.length) return;
     this.shown = all.filter((line) => {

@@ -24,6 +24,7 @@ const NOTICES: &[(&str, &str)] = &[
     ("job-launch", "The job was launched."),
     ("job-dispatch", "The job was dispatched."),
     ("job-restart", "The allocations were restarted."),
+    ("job-acknowledge", "The failure was acknowledged. It needs attention again if it recurs."),
     ("deployment-promote", "The canaries were promoted."),
     ("deployment-pause", "The deployment was paused."),
     ("deployment-resume", "The deployment was resumed."),

@@ -1,10 +1,12 @@
 //! Everything that a page is made from, and the lookups that check the viewer's rights.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use acl::Capability::{self, ReadJob};
 use api::query::Params;
+use model::condition::Conditions;
 use model::{Allocation, Evaluation, Job, JobKey, Node};
 use serde::de::DeserializeOwned;
 use state::{Seek, State};
@@ -36,6 +38,10 @@ pub struct Context<'a> {
     pub server_warnings: &'a [String],
     /// Says what the autoscaler does about a job's groups.
     pub autoscaler_status: &'a dyn Fn(&Job) -> Vec<String>,
+    /// Finds the hosts of the ingress that need attention, by namespace and name.
+    pub host_conditions: &'a dyn Fn() -> BTreeMap<(String, String), Conditions>,
+    /// Says why hosts of a job need attention.
+    pub host_troubles: &'a dyn Fn(&Job) -> Vec<String>,
     /// Drover's version on the server with this id.
     pub release_of: &'a dyn Fn(&str) -> String,
     /// Hears of the right for whose lack a signed-in viewer gets no page.

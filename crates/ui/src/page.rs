@@ -18,6 +18,7 @@ pub(crate) mod job_lists;
 pub(crate) mod job_usage;
 pub(crate) mod jobs;
 pub(crate) mod logs;
+pub(crate) mod machines;
 pub(crate) mod search;
 pub(crate) mod servers;
 pub(crate) mod settings;

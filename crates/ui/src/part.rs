@@ -7,6 +7,7 @@ pub(crate) mod counts;
 pub(crate) mod deployment;
 pub(crate) mod diff;
 pub(crate) mod form;
+pub(crate) mod hosts;
 pub(crate) mod mark;
 pub(crate) mod multiregion;
 pub(crate) mod replication;

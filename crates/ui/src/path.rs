@@ -4,8 +4,8 @@ use model::{Allocation, Job};
 
 use crate::page::{
     activity, administration, allocation, client, clients, dispatch, editor, evaluations, exec, files, group,
-    job, job_lists, jobs, logs, search, servers, settings, storage, templates, topology, variable, variables,
-    versions, whatif,
+    job, job_lists, jobs, logs, machines, search, servers, settings, storage, templates, topology, variable,
+    variables, versions, whatif,
 };
 use crate::{Context, Interrupt, Page};
 
@@ -50,6 +50,7 @@ fn choose(cx: &Context) -> Result<Page, Interrupt> {
         ["servers"] => servers::list(cx),
         ["servers", name] => servers::one(cx, name),
         ["servers", name, "monitor"] => logs::monitor(cx, servers::frame(name)),
+        ["machines"] => machines::page(cx),
         ["topology"] => topology::page(cx),
         ["whatif"] => whatif::page(cx),
         ["evaluations"] => evaluations::page(cx),

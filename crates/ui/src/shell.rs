@@ -7,10 +7,11 @@ use crate::part::text::external_link;
 use crate::{Context, Need, Page, Session, act, assets, regions};
 
 /// The navigation: name, path, keys, and the right without which the entry is hidden.
-const MENU: [(&str, &str, &str, Option<Need>); 11] = [
+const MENU: [(&str, &str, &str, Option<Need>); 12] = [
     ("Jobs", "jobs", "g j", None),
     ("Clients", "clients", "g c", Some(Need::NodeRead)),
     ("Servers", "servers", "g s", Some(Need::NodeRead)),
+    ("Machines", "machines", "g m", Some(Need::NodeRead)),
     ("Topology", "topology", "g t", Some(Need::NodeRead)),
     ("What if", "whatif", "g w", Some(Need::OperatorRead)),
     ("Activity", "activity", "g y", None),

@@ -27,7 +27,7 @@ use crate::Attentions;
 use crate::requests::caller::require;
 use crate::requests::error::ApiError;
 
-/// The most jobs, nodes or volumes that are listed.
+/// The most jobs, hosts, nodes or volumes that are listed.
 const LISTED_MAX: usize = 1_000;
 
 /// A subject with its conditions, or with one warning.
@@ -67,10 +67,10 @@ impl Listing {
     }
 }
 
-/// The namespace counts only for jobs and volumes.
+/// The namespace counts only for jobs, hosts and volumes.
 fn may_read(rights: &Rights, subject: SubjectType, namespace: &str) -> bool {
     match subject {
-        SubjectType::Job => rights.namespace(namespace, &[Capability::ReadJob]),
+        SubjectType::Job | SubjectType::Host => rights.namespace(namespace, &[Capability::ReadJob]),
         SubjectType::Volume => rights.namespace(namespace, &[Capability::CsiReadVolume]),
         SubjectType::Node | SubjectType::Machine => rights.cluster(Scope::Node, Capability::Read),
         SubjectType::Server | SubjectType::Backup | SubjectType::Replication | SubjectType::Token => {
@@ -155,6 +155,13 @@ impl Attentions<'_> {
                 job_condition(state, job).unwrap_or_else(blocked)
             },
         );
+        let hosts = self.app.ingress().host_conditions(state);
+        let hosts = hosts.iter().filter(|((namespace, _), _)| reads(SubjectType::Host, namespace));
+        list.add(
+            in_turns(hosts.collect(), |((namespace, _), _)| namespace.as_str()).into_iter(),
+            |((namespace, host), _)| (SubjectType::Host, namespace.clone(), host.clone()),
+            |(_, conditions)| conditions.clone(),
+        );
         list
     }
 
@@ -183,13 +190,13 @@ impl Attentions<'_> {
         in_turns(jobs, |(job, _)| job.namespace.as_str())
     }
 
-    /// The items of all subjects but jobs, nodes and volumes, and the warnings about the ingress.
+    /// The items of all subjects but jobs, hosts, nodes and volumes, and those about the ingress as a whole.
     pub(crate) fn cluster_items(self) -> Vec<Item> {
         let mut items = self.server_items();
         let faults = self.backup_faults().into_iter().chain(self.replication_faults());
         items.extend(faults.map(|fault| Item::new(fault.kind.policy().subjects[0], String::new(), fault)));
         items.extend(self.noted());
-        items.extend(ingress::warnings(&self.app.state()));
+        items.extend(ingress::items(self.app, &self.app.state()));
         items
     }
 

@@ -6,6 +6,7 @@ pub mod backlog;
 pub mod dispatch;
 pub mod ids;
 pub(crate) mod levels;
+mod members;
 pub mod multiregion;
 pub mod operations;
 pub mod plan;

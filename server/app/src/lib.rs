@@ -6,6 +6,7 @@
 pub mod access;
 pub mod attention;
 pub mod backups;
+pub mod ingress;
 pub mod jobs;
 pub mod keys;
 pub mod leader;
@@ -33,8 +34,8 @@ use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch::{Receiver, Sender};
 
 pub use self::parts::{
-    Access, Acls, Attentions, Backups, Csi, Identities, Jobs, Keys, Logins, Machines, Mesh, Nodes, Policies,
-    Regions, Requests, Servers, Services, Variables,
+    Access, Acls, Attentions, Backups, Csi, Identities, Ingress, Jobs, Keys, Logins, Machines, Mesh, Nodes,
+    Notifier, Policies, Regions, Requests, Servers, Services, Variables,
 };
 use crate::keys::keystore::Keystore;
 use crate::leader::liveness::Liveness;
@@ -61,6 +62,7 @@ pub struct App {
     pub tables: TableWatch,
     pub sessions: Sessions,
     pub machine_addresses: nodes::addresses::MachineAddresses,
+    ingress: ingress::Cache,
     pub short_names: services::short_names::Listings,
     doubts: nodes::copies::Doubts,
     notes: attention::Notes,
@@ -130,6 +132,19 @@ pub enum CommandError {
     WrongNodeSecret,
 }
 
+impl From<ProposeError> for CommandError {
+    fn from(error: ProposeError) -> Self {
+        match error {
+            // The next leader takes what one that stops has not.
+            ProposeError::NotLeader | ProposeError::Stopped => CommandError::NotLeader,
+            ProposeError::Full => CommandError::Busy,
+            ProposeError::DiskFull => CommandError::DiskFull,
+            ProposeError::Unknown(why) => CommandError::Unknown(why),
+            ProposeError::TooLarge { .. } => CommandError::Refused(error.to_string()),
+        }
+    }
+}
+
 impl From<CommandError> for ApiError {
     fn from(error: CommandError) -> Self {
         match error {
@@ -152,13 +167,16 @@ impl App {
         Arc::new_cyclic(|itself| App {
             itself: itself.clone(),
             leadership: raft.leadership(),
-            clock: Clock::system(),
+            clock: Clock::among_peers(Duration::from_secs(
+                model::condition::CLOCK_OFF_SECONDS.unsigned_abs(),
+            )),
             started_ns: Clock::system().now_ns(),
             mint: Mint::random(),
             metrics: Metrics::global(),
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
             machine_addresses: Default::default(),
+            ingress: Default::default(),
             short_names: Default::default(),
             doubts: nodes::copies::Doubts::default(),
             notes: attention::Notes::default(),
@@ -280,13 +298,7 @@ impl App {
         }
         let envelope =
             Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };
-        let committed = self.raft.propose(envelope).await.map_err(|error| match error {
-            ProposeError::NotLeader => CommandError::NotLeader,
-            ProposeError::Full => CommandError::Busy,
-            ProposeError::DiskFull => CommandError::DiskFull,
-            ProposeError::Unknown(why) => CommandError::Unknown(why),
-            nothing_happened => CommandError::Refused(nothing_happened.to_string()),
-        })?;
+        let committed = self.raft.propose(envelope).await?;
         if committed.outcome == Outcome::Internal {
             tracing::error!(index = committed.index, "command skipped: applying it panicked");
             return Err(CommandError::Refused("internal error: the command changed nothing".to_owned()));

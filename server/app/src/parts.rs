@@ -27,6 +27,12 @@ pub struct Identities<'a> {
     pub(super) app: &'a App,
 }
 
+/// The routes, certificates and faults of the ingress's hosts.
+#[derive(Clone, Copy)]
+pub struct Ingress<'a> {
+    pub(super) app: &'a App,
+}
+
 /// Checking, planning, registering and changing jobs.
 #[derive(Clone, Copy)]
 pub struct Jobs<'a> {
@@ -81,6 +87,12 @@ pub struct Attentions<'a> {
     pub(super) app: &'a App,
 }
 
+/// Where the leader posts what needs attention.
+#[derive(Clone, Copy)]
+pub struct Notifier<'a> {
+    pub(super) app: &'a App,
+}
+
 /// Saving and restoring the state.
 #[derive(Clone, Copy)]
 pub struct Backups<'a> {
@@ -114,6 +126,10 @@ pub struct Services<'a> {
 impl App {
     pub fn attention(&self) -> Attentions<'_> {
         Attentions { app: self }
+    }
+
+    pub fn notifier(&self) -> Notifier<'_> {
+        Notifier { app: self }
     }
 
     pub fn backups(&self) -> Backups<'_> {
@@ -150,6 +166,10 @@ impl App {
 
     pub fn identities(&self) -> Identities<'_> {
         Identities { app: self }
+    }
+
+    pub fn ingress(&self) -> Ingress<'_> {
+        Ingress { app: self }
     }
 
     pub fn jobs(&self) -> Jobs<'_> {

@@ -1,4 +1,4 @@
-//! The `request` object of an audit line. Of a body it takes only a job's id and namespace, and what an intention says.
+//! The `request` object of an audit line. Of a body it takes only a job's id, and what an intention says.
 
 use api::jobs::RegisterRequest;
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use state::State;
 use super::mask;
 use crate::http::handlers::consul::audited_intentions;
 use crate::http::path_parameter;
-use crate::http::pipeline::job_names::JobNames;
+use crate::http::pipeline::body_names::BodyNames;
 use crate::http::pipeline::strangers;
 use app::access::Requester;
 use app::requests::message::{Origin, Request};
@@ -39,6 +39,9 @@ pub(super) fn describe(
             event["request_meta"]["forwarded"] = true.into();
         }
     }
+    if !request.param("region").is_empty() {
+        event["region"]["id"] = request.param("region").into();
+    }
     if let Some(job) = job {
         event["job"]["id"] = job.into();
     }
@@ -56,7 +59,7 @@ pub(super) fn describe(
     event
 }
 
-/// The namespace and id of the job that a request is about. The namespace is empty if the query decides it.
+/// The namespace and id of the job that a request is about. The namespace is empty if the request names it.
 fn job_of(
     request: &Request,
     sender: &Requester,
@@ -66,20 +69,13 @@ fn job_of(
     let parameter = path_parameter(request);
     let parameter = parameter.as_ref().map(|(name, value)| (*name, value.as_str()));
     let of = |namespace: &String, job: &String| (namespace.clone(), job.clone());
-    let in_body = || {
+    let in_body = || match strangers::may_decode(request, sender) {
         // Only the handler's own decoder agrees with it on a key that stands twice.
-        let job = if strangers::may_decode(request, sender) {
-            let body: RegisterRequest = api::json::from_slice(&request.body).ok()?;
-            let api::job::Job { id, namespace, .. } = body.job?;
-            JobNames { request_namespace: Some(body.namespace), id, namespace, ..JobNames::default() }
-        } else {
-            JobNames::of(&request.body)
-        };
-        let namespace = job.request_namespace.filter(|namespace| !namespace.is_empty()).or(job.namespace);
-        Some((namespace.filter(|_| request.namespace().is_none()).unwrap_or_default(), job.id?))
+        true => api::json::from_slice::<RegisterRequest>(&request.body).ok()?.job?.id,
+        false => Some(BodyNames::of(&request.body).job.id).filter(|id| !id.is_empty()),
     };
     match parameter {
-        Some(("job", id)) => Some((in_body().unwrap_or_default().0, id.to_owned())),
+        Some(("job", id)) => Some((String::new(), id.to_owned())),
         Some(("alloc", id)) => {
             state?.alloc(id.parse().ok()?).map(|found| of(&found.namespace, &found.job_id))
         }
@@ -87,7 +83,7 @@ fn job_of(
         Some(("deployment", id)) => {
             state?.deployment(id.parse().ok()?).map(|found| of(&found.namespace, &found.job_id))
         }
-        _ if path == "/v1/jobs" => in_body(),
+        _ if path == "/v1/jobs" => Some((String::new(), in_body()?)),
         _ => None,
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::handlers::client;
 use super::pipeline::entry::Entry;
-use super::pipeline::{catch_panic, router};
+use super::pipeline::{address, catch_panic, router};
 use super::routes::{Access, Route};
 use crate::http::HttpApp;
 use app::nodes::exec_stream::ExecStream;
@@ -21,7 +21,8 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 
 /// Answers a forwarded request with the same router as a direct one.
 pub(crate) async fn answer(app: &Arc<HttpApp>, request: Request, from: IpAddr) -> Result<Response, ApiError> {
-    let request = Request { origin: Some(Origin::ClientAgent(from)), ..request };
+    let mut request = Request { origin: Some(Origin::ClientAgent(from)), ..request };
+    address::settle(&mut request)?;
     let (entry, target) = (admit(app, &request, from).await?, request.target());
     entry.finish(catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await).await
 }

@@ -24,6 +24,7 @@ pub(crate) mod namespaces;
 pub(crate) mod node_actions;
 pub(crate) mod node_pools;
 pub(crate) mod nodes;
+pub(crate) mod notifications;
 pub(crate) mod openapi;
 pub(crate) mod operator;
 pub(crate) mod operator_config;

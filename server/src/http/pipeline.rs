@@ -1,6 +1,8 @@
-//! What a request passes on its way to a handler: `listener`, `read`, `cors`, `cross_site`, `entry` with `throttle`,
-//! `router` with `destination`, and `guard`. `catch_panic` and `gzip` act on the answer.
+//! What a request passes on its way to a handler: `listener`, `read`, `cors`, `cross_site`, `address`, `entry` with
+//! `throttle`, `router` with `destination`, and `guard`. `catch_panic` and `gzip` act on the answer.
 
+pub(crate) mod address;
+pub mod body_names;
 pub(crate) mod budget;
 pub mod catch_panic;
 pub mod cors;
@@ -9,7 +11,6 @@ pub(crate) mod destination;
 pub(crate) mod entry;
 pub(crate) mod guard;
 pub mod gzip;
-pub mod job_names;
 pub mod listener;
 pub mod read;
 pub(crate) mod router;

@@ -32,10 +32,9 @@ use super::agent::send;
 use app::App;
 use app::nodes::sessions::AgentQueue;
 
-const TABLES: [Table; 5] = [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services];
-/// Only routes depend on jobs, so other sessions do not wake for them.
-const TABLES_WITH_JOBS: [Table; 6] =
-    [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services, Table::Jobs];
+/// Only routes and unattended instances depend on jobs and allocations, so other sessions do not wake for the last two.
+const TABLES: [Table; 7] =
+    [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services, Table::Jobs, Table::Allocs];
 /// Maximum size of one result, in bytes.
 const RESULT_BYTES_MAX: usize = 8 << 20;
 /// Changes within this window are sent together.
@@ -141,7 +140,7 @@ impl Subscriptions {
             let until = Instant::now() + if failed { RETRY_DELAY } else { WAIT_MAX };
             tokio::select! {
                 () = self.more.notified() => {}
-                () = app.tables.changed(self.tables(), state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
+                () = app.tables.changed(self.tables(&state, node), state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
             }
         }
     }
@@ -152,9 +151,17 @@ impl Subscriptions {
         }
     }
 
-    fn tables(&self) -> &'static [Table] {
-        let reads_jobs = |one: &Subscription| matches!(one.question.about, Some(About::Routes(_)));
-        if self.subscribed.lock().values().any(reads_jobs) { &TABLES_WITH_JOBS } else { &TABLES }
+    fn tables(&self, state: &State, node: NodeId) -> &'static [Table] {
+        let follows_allocations = |one: &Subscription| match &one.question.about {
+            Some(About::Ingress(_) | About::Routes(_)) => true,
+            Some(About::Mesh(path)) => mesh::follows_allocations(state, node, path),
+            _ => false,
+        };
+        if self.subscribed.lock().values().any(follows_allocations) {
+            &TABLES
+        } else {
+            &TABLES[..TABLES.len() - 2]
+        }
     }
 
     /// The queries whose result differs from the one last sent.
@@ -259,6 +266,11 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
             mesh::Question { app, state, rights, alloc, node, path }.digest(&mut hasher);
         }
         Some(About::Routes(list)) => routes::digest(state, &own(state, node), rights, list, &mut hasher),
+        Some(About::Ingress(part)) => {
+            app.ingress()
+                .digest(state, asker(state, node, question).map(|alloc| &**alloc), rights, part)
+                .hash(&mut hasher);
+        }
         Some(About::ShortNames(_)) => app.short_names.of(state, namespace).digest.hash(&mut hasher),
         Some(About::MachineAddresses(_)) => app.machine_addresses.of(app, state).digest.hash(&mut hasher),
         // These are answered once; the agent asks again when it needs to.
@@ -324,6 +336,18 @@ async fn run_query(
             }
         }
         Some(About::Routes(list)) => result = routes::answer(state, &own(state, node), rights, list),
+        Some(About::Ingress(part)) => {
+            app.keys().fetch_missing_keys().await;
+            match app.ingress().answer(
+                state,
+                asker(state, node, question).map(|alloc| &**alloc),
+                rights,
+                part,
+            ) {
+                Ok(json) => result.json = json.to_string(),
+                Err(error) => result = failed(error.to_string()),
+            }
+        }
         Some(About::ShortNames(_)) => {
             result.instances = instances::short_names(app, state, &own(state, node), namespace)
         }

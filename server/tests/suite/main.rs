@@ -3,6 +3,7 @@
 
 mod admit;
 mod blocking;
+mod body_names;
 mod catch_panic;
 mod contract;
 mod cors;
@@ -13,7 +14,6 @@ mod event_payloads;
 mod filter_types;
 mod filter_view;
 mod gzip;
-mod job_names;
 mod json_cache;
 mod last_known;
 mod lookup;

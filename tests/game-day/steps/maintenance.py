@@ -7,20 +7,30 @@ from rig.api import Api
 from rig.images import load_prometheus
 from rig.machines import run
 from rig.wait import eventually
-from shop import DATABASE, DUMPS, POSTGRES, TRAEFIK, WEB
+from second_site import ETCD, FILES, REDIS, SINGLE_JOBS
+from shop import POSTGRES, TRAEFIK, WEB
 from step import Place, chore
 
 
 def reboot(shop, host):
     host.shut_down()
     host.power_on()
+    await_return(shop, host)
+
+
+def await_return(shop, host):
     shop.await_output(f"drover node status -address https://{host.private}:4646 -self", "Status = ready")
     shop.await_servers()
 
 
+def releasing_command(warning, job):
+    """The command with which a drain offers to let the job's allocation move without its data."""
+    return re.findall(rf"(?s)\b{job}\.\w+\[\d\].*?`(drover volume claim delete .*?)`", warning)[0]
+
+
 @chore(Place.WEB_HOST)
 def drain_and_reboot(shop, host):
-    shop.sh(f"drover node drain -enable -yes {host.name}")
+    shop.sh(f"drover node drain -enable -yes -keep-protected {host.name}")
     reboot(shop, host)
     shop.sh(f"drover node eligibility -enable {host.name}; drover operator rebalance -yes")
 
@@ -32,7 +42,7 @@ def reboot_without_a_drain(shop, host):
 
 @chore(Place.DATABASE_HOST)
 def reboot_the_database(shop, host):
-    with shop.restarting_the_database():
+    with shop.restarting_the_queue(), shop.restarting_the_database():
         reboot(shop, host)
     log = shop.sh("drover alloc logs -stderr -job -group db -task postgres shop")
     assert re.findall("database system was (shut down|interrupted)", log)[-1] == "shut down"
@@ -41,7 +51,8 @@ def reboot_the_database(shop, host):
 @chore()
 def replace_the_binary(shop):
     def oldest_processes():
-        return [host.task_processes(task)[:1] for host in shop.members for task in (POSTGRES, TRAEFIK, WEB)]
+        tasks = (POSTGRES, TRAEFIK, WEB, ETCD, REDIS, FILES)
+        return [host.task_processes(task)[:1] for host in shop.members for task in tasks]
 
     before = oldest_processes()
     run("sh", "-ec", 'cp "$0" "$0.new"; mv "$0.new" "$0"', shop.members[0].binary)
@@ -66,12 +77,17 @@ def add_and_remove_a_node(shop):
 
 @chore()
 def replace_a_server(shop):
-    with_data = [shop.volume(name)[0] for name in (DATABASE, DUMPS)]
-    old = next(host for host in shop.members if host not in with_data)
+    old = shop.host_without_single_data()
     new = shop.new_host()
     shop.join(new, "both")
     shop.await_output("drover operator raft list-peers", rf"{new.private}:4647 \w+ true")
     shop.await_serving()
+    volume = shop.second.member_volume(old)
+    warning = shop.sh(f"drover node drain -enable -yes -detach {old.name} 2>&1")
+    shop.second.renew_membership(old)
+    shop.sh(releasing_command(warning, "etcd"), "y\n")
+    shop.second.member_has_moved(old, new)
+    shop.sh(f"drover volume delete -type host {volume['ID']}")
     shop.remove(old)
 
 
@@ -79,13 +95,15 @@ def replace_a_server(shop):
 def move_a_server_to_another_address(shop):
     """Follows the manual, and then moves back. The context has the server's address as the one that the user gave."""
     host = shop.web_host()
-    shop.sh(f"drover context refresh -address {host.private}; drover node drain -enable -yes {host.name}")
+    shop.sh(f"drover context refresh -address {host.private}")
+    shop.sh(f"drover node drain -enable -yes -keep-protected {host.name}")
     for address in (f"10.0.0.{host.number + 100}", host.private):
         former, host.private = host.private, address
         host.sh(f"ip address del {former}/24 dev eth1; ip address add {address}/24 dev eth1")
         host.sh(rf"sed -i 's/{former}\b/{address}/g' /etc/drover/agent.hcl")
         host.systemctl("restart")
         shop.monitor.watch([member.private for member in shop.members])
+        shop.second.follow_addresses()
         shop.await_output("drover operator raft list-peers", rf"{address}:4647 \w+ true")
         shop.await_servers()
         shop.await_output("drover context refresh", f"{address}:4646")
@@ -95,20 +113,30 @@ def move_a_server_to_another_address(shop):
 
 @chore()
 def move_the_database(shop):
-    source, old = shop.volume(DATABASE)
-    target = shop.web_host()
-    prepared = f'type = "host"\nname = "data"\njob_id = "shop"\nnode_id = "{shop.node(target)}"\n'
-    shop.sh("drover volume create -", prepared)
-    listed = shop.get(f"/v1/volumes?type=host&node_id={shop.node(target)}")
-    new = next(shop.get(f"/v1/volume/host/{volume['ID']}") for volume in listed if volume["Name"] == DATABASE)
+    """The second site's single instances go along. The machine's member stays."""
+    source, target = shop.database_host(), shop.web_host()
+    jobs = ("shop", *SINGLE_JOBS)
+    for job in jobs:
+        prepared = f'type = "host"\nname = "data"\njob_id = "{job}"\nnode_id = "{shop.node(target)}"\n'
+        shop.sh("drover volume create -", prepared)
+    volumes = {job: [shop.volume_on(host, f"default/{job}/data") for host in (source, target)] for job in jobs}
     warning = shop.sh(f"drover node drain -enable -yes -detach {source.name} 2>&1")
-    with shop.restarting_the_database():
-        shop.sh(f"drover job stop shop; drover node drain -monitor {source.name}")
-        run("cp", "-aT", source.path(old["HostPath"]), target.path(new["HostPath"]))
-        target.run("sync", "--file-system", new["HostPath"])
-        shop.sh(re.findall("`(drover volume claim delete .*?)`", warning)[0], "y\n")
+    with shop.restarting_the_queue(), shop.restarting_the_database():
+        shop.sh("".join(f"drover job stop {job}; " for job in jobs))
+        shop.sh(f"drover node drain -enable -yes -keep-protected {source.name}")
+        assert not any(map(source.task_processes, (POSTGRES, REDIS, FILES))), "the drain has not waited for the stops"
+        for job, (old, new) in volumes.items():
+            run("cp", "-aT", source.path(old["HostPath"]), target.path(new["HostPath"]))
+            target.run("sync", "--file-system", new["HostPath"])
+            shop.sh(releasing_command(warning, job), "y\n")
+        shop.second.single_host = target
+        shop.second.follow_addresses()
+        for job in SINGLE_JOBS:
+            shop.second.deploy(job, flags="-detach")
         shop.deploy()
-        shop.sh(f"drover volume delete -type host {old['ID']}; drover node eligibility -enable {source.name}")
+        for old, _ in volumes.values():
+            shop.sh(f"drover volume delete -type host {old['ID']}")
+        shop.sh(f"drover node eligibility -enable {source.name}")
     assert shop.database_host() is target
 
 

@@ -1,6 +1,7 @@
 """A single process crashes, hangs or runs out of something."""
 
 import signal
+import time
 
 from rig.host import send
 from rig.wait import eventually
@@ -41,6 +42,19 @@ def sidecar_freezes(shop, host):
     yield from frozen(host, DB_SIDECAR)
 
 
+@accident(Place.DATABASE_HOST)
+def agent_is_stopped_for_ten_minutes(shop, host):
+    began = time.monotonic()
+    host.systemctl("stop")
+    # The agent's absence is the accident, so there is no condition to wait for.
+    time.sleep(600)
+    yield
+    host.systemctl("start")
+    shop.await_output(f"drover node status -address https://{host.private}:4646 -self", "Status = ready")
+    shop.await_servers()
+    shop.expect_no_failure(began)
+
+
 @accident(Place.WEB_HOST)
 def application_freezes(shop, host):
     yield from frozen(host, WEB)
@@ -72,8 +86,10 @@ def application_runs_out_of_memory(shop):
     shop.deploy(('file("app.pl")', grow))
     shop.web_host().signal_task(WEB, signal.SIGUSR1)
     shop.await_output("drover job allocs -json shop", "OOM")
+    shop.await_output("drover operator attention -json", "out of memory")
     yield
     shop.deploy()
+    shop.sh("drover job acknowledge shop")
 
 
 @accident()

@@ -5,7 +5,9 @@ import secrets
 from rig.wait import eventually
 from shop import DUMPS, JOB
 from step import accident, chore
+from visitor import HOST
 
+TAG = "https=${var.host}"
 UPDATE = "update { auto_revert = true }"
 # A bad release is given up after a minute, instead of the default ten.
 IMPATIENT = (UPDATE, 'update {\nauto_revert = true\nhealthy_deadline = "45s"\nprogress_deadline = "1m"\n}')
@@ -92,7 +94,7 @@ def change_the_password(shop):
 @chore()
 def change_a_database_setting(shop):
     with shop.restarting_the_database():
-        shop.deploy(("'127.0.0.1';", "'127.0.0.1', '-N', '77';"))
+        shop.deploy(('"127.0.0.1"]', '"127.0.0.1", "-N", "77"]'))
     assert shop.sql("SHOW max_connections") == "77\n"
     assert "was shut down at" in shop.sh("drover alloc logs -stderr -job -group db -task postgres shop")
     with shop.restarting_the_database():
@@ -128,15 +130,36 @@ def release_misspells_its_upstream(shop):
 
 @accident()
 def database_option_is_misspelt(shop):
-    shop.deploy(('args = ["perl", "-MIO', 'agrs = ["perl", "-MIO'), flags="-detach")
+    shop.deploy(('args  = ["postgres"', 'agrs  = ["postgres"'), flags="-detach")
     yield
     shop.deploy()
 
 
-@accident()
+@accident(job=HOST)
 def release_drops_the_host(shop):
-    shop.deploy(("https=${var.host}", "https=shop.exmaple.com"))
-    yield ["ingress-acme"]
+    """The job stays healthy, so only the host can tell."""
+    shop.deploy((f'tags = ["{TAG}"]', ""))
+    yield
+    shop.expect_condition(HOST, "dropped", '"shop"')
+    shop.deploy()
+
+
+@accident(job=HOST)
+def release_misspells_the_host(shop):
+    shop.deploy((TAG, "https=shop.exmaple.com"))
+    yield
+    shop.expect_condition(HOST, "dropped", '"shop"')
+    shop.expect_condition("shop.exmaple.com", "order failed", '"shop"')
+    shop.deploy()
+
+
+@accident(job=HOST)
+def release_misspells_a_restriction(shop):
+    """The route must close, although the visitor's address is the one that was meant."""
+    shop.deploy((TAG, f"{TAG} alow=0.0.0.0/0"))
+    yield
+    shop.expect_condition(HOST, "refused", "allow=")
+    assert " 503 " in shop.visitor.requests[-1].error, "the route is not closed"
     shop.deploy()
 
 

@@ -85,8 +85,7 @@ def playbook_drains_every_machine_together(shop: Shop) -> Iterator[None]:
         shop.sh(f"drover node drain -disable -yes {host.name}")
     eventually("two instances", lambda: len(shop.allocs("web")) == 2)
     assert primary in database.task_processes(POSTGRES), "the database has restarted"
-    errors = [request.error for request in shop.visitor.since(began) if request.error]
-    assert not errors, f"{len(errors)} requests have failed: {errors[0]}"
+    shop.expect_no_failure(began)
 
 
 @accident()
@@ -113,9 +112,10 @@ def live_registrations_are_deleted_as_stale(shop: Shop) -> Iterator[None]:
 
 
 @accident(job="ingress-proxy")
-def ingress_policies_are_tidied_away_before_a_release(shop: Shop) -> Iterator[None]:
-    """No token has these policies, so they look unused. `setup ingress` must be the whole repair."""
-    shop.sh("drover acl policy delete ingress-proxy; drover acl policy delete ingress-acme")
+def ingress_policy_is_tidied_away_before_a_release(shop: Shop) -> Iterator[None]:
+    """No token has the policy, so it looks unused. `setup ingress` must be the whole repair."""
+    shop.sh("drover acl policy delete ingress-proxy")
     shop.release()
     yield
+    shop.expect_condition("ingress-proxy", "ingress fails", "drover setup ingress")
     shop.set_up_ingress()

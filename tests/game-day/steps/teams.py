@@ -1,12 +1,19 @@
 """Colleagues, staging, and other teams in the same cluster."""
 
 from rig.wait import eventually
+from second_site import MEMBER_MEGABYTES
 from shop import JOB, POSTGRES
 from step import accident, chore
 
 STAGING = "staging.example.com"
+PROXY_MEGABYTES = 256
 SLEEP = "exec sleep 9999"
 QUOTA = 'name = "small"\nlimit {\nregion = "global"\nregion_limit { memory = 500 }\n}'
+
+
+def running_proxies(shop):
+    allocs = shop.get("/v1/job/ingress-proxy/allocations?namespace=ingress")
+    return {alloc["ID"] for alloc in allocs if (alloc["DesiredStatus"], alloc["ClientStatus"]) == ("run", "running")}
 
 
 @chore()
@@ -73,8 +80,16 @@ def team_floods_its_log(shop):
 def team_takes_all_memory(shop):
     node = shop.get(f"/v1/node/{shop.node(shop.database_host())}")
     memory = node["NodeResources"]["Memory"]["MemoryMB"] - node["ReservedResources"]["Memory"]["MemoryMB"]
-    database = shop.allocs("db")[0]["ID"]
-    shop.run_script("hog", SLEEP, 'type = "system"\npriority = 100', f"resources {{ memory = {memory - 100} }}")
-    yield ["hog", "ingress-proxy"]
+    # It fits beside a member of etcd, which is protected too.
+    memory -= MEMBER_MEGABYTES
+    database, proxies = shop.allocs("db")[0]["ID"], running_proxies(shop)
+    hog = ("hog", SLEEP, 'type = "system"\npriority = 100')
+    # The first version fits only in the place of a proxy, and the second beside it.
+    shop.run_script(*hog, f"resources {{ memory = {memory - 100} }}")
+    shop.await_output("drover operator attention", "hog other not placed")
+    shop.run_script(*hog, f"resources {{ memory = {memory - 100 - PROXY_MEGABYTES} }}")
+    shop.await_output("drover job allocs -namespace other hog", "run running")
+    yield ["hog"]
+    assert running_proxies(shop) == proxies, "a proxy was evicted"
     assert shop.allocs("db")[0]["ID"] == database, "the protected database was evicted"
     shop.sh("drover job stop -purge -namespace other hog")

@@ -3,17 +3,23 @@
 //!
 //! `--level containers` runs against the compose cluster; `deploy/chaos` starts it and passes its addresses.
 //!
+//! After `--` may come a command, which then runs under the faults.
+//!
 //! `chaos --bugs` plants each bug in turn and exits with 1 if one is not found. It needs a build of the whole workspace
 //! or the `planted` feature.
 
+use std::ffi::OsString;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use clap::{Parser, ValueEnum};
+use clap::Parser;
 use tests::chaos::bugs::{ATTEMPTS, BUG_SEARCHES, BugSearch};
 use tests::chaos::containers::{self, Containers};
+use tests::chaos::faults::Level;
+use tests::chaos::guest::{Invitation, Process};
 use tests::chaos::loopback::{self, Loopback};
 use tests::chaos::outcome::Outcome;
 use tests::chaos::site::Site;
@@ -45,9 +51,9 @@ struct Arguments {
     /// A run fails if fewer operations a second are answered before its first fault. Default: a quarter of --rate.
     #[arg(long)]
     min_rate: Option<u32>,
-    /// Containers level: the faults to inject in turn, comma-separated. Default: all that the level has.
-    #[arg(long, value_delimiter = ',', value_parser = fault_of_containers)]
-    faults: Vec<Kind>,
+    /// The faults to inject in turn, comma-separated, or `all`. Without this, processes get some that the seed draws.
+    #[arg(long, value_delimiter = ',')]
+    faults: Vec<String>,
     /// Only check the options, so that a script can do that before it starts a cluster.
     #[arg(long)]
     check_options: bool,
@@ -75,40 +81,61 @@ struct Arguments {
     /// Containers level: the client agents' containers.
     #[arg(long, value_delimiter = ',')]
     clients: Vec<String>,
-    /// Containers level: the Docker network of the cluster.
-    #[arg(long, default_value = "")]
-    network: String,
     /// Containers level: a command that recreates the service `{}` with an empty volume.
     #[arg(long, default_value = "")]
     wipe_command: String,
     /// Containers level: be the relay in a server's container, and nothing else.
     #[arg(long, exclusive = true)]
     relay: bool,
+    /// Where to write when each fault began and ended, beside a command.
+    #[arg(long)]
+    timeline: Option<PathBuf>,
+    /// A command to run under the faults. Its status is this program's.
+    #[arg(last = true, conflicts_with = "bugs")]
+    command: Vec<OsString>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Level {
-    /// Processes on loopback behind a proxy.
-    #[value(alias = "b")]
-    Processes,
-    /// The compose cluster.
-    #[value(alias = "d")]
-    Containers,
-}
-
-fn fault_of_containers(name: &str) -> anyhow::Result<Kind> {
-    let names: Vec<_> = containers::KINDS.iter().map(Kind::to_string).collect();
-    let position = names.iter().position(|known| known == name);
-    position.map(|at| containers::KINDS[at]).with_context(|| format!("the faults are {}", names.join(", ")))
+impl Arguments {
+    /// `None` if the seed draws them.
+    fn kinds(&self) -> anyhow::Result<Option<Vec<Kind>>> {
+        let has_command = !self.command.is_empty();
+        let possible = self.level.faults(has_command);
+        if self.faults.is_empty() && self.level == Level::Processes && !has_command {
+            return Ok(None);
+        } else if self.faults.is_empty() || self.faults == ["all"] {
+            return Ok(Some(possible));
+        }
+        let names = Vec::from_iter(possible.iter().map(Kind::to_string));
+        let kind = |name: &String| {
+            let found = names.iter().position(|known| known == name).map(|at| possible[at]);
+            let is_at = |level: Level, has_command| {
+                level.faults(has_command).iter().any(|kind| kind.to_string() == *name)
+            };
+            found.with_context(|| match () {
+                () if is_at(self.level, true) => format!("the fault {name} needs a command after --"),
+                () if is_at(self.level, false) => {
+                    format!("the fault {name} is not possible beside a command")
+                }
+                () if is_at(Level::Containers, false) => format!("the fault {name} needs Docker"),
+                () if is_at(Level::Processes, false) => format!("the fault {name} needs --no-docker"),
+                () => format!("there is no fault {name}; the faults are {}", names.join(", ")),
+            })
+        };
+        self.faults.iter().map(kind).collect::<Result<_, _>>().map(Some)
+    }
 }
 
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
+    let process = Process::default();
     // On a signal, dropping the run removes its processes and files.
+    let mut runs = std::pin::pin!(all_runs(Arguments::parse(), &process));
     tokio::select! {
-        ended = all_runs(Arguments::parse()) => ended,
-        asked = asked_to_end() => asked.map(|()| ExitCode::from(INTERRUPTED)),
+        ended = &mut runs => return ended,
+        asked = asked_to_end() => asked?,
     }
+    process.let_it_end().await;
+    Ok(ExitCode::from(INTERRUPTED))
 }
 
 async fn asked_to_end() -> anyhow::Result<()> {
@@ -120,7 +147,7 @@ async fn asked_to_end() -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
+async fn all_runs(arguments: Arguments, process: &Process) -> anyhow::Result<ExitCode> {
     if arguments.relay {
         return tests::fault::relay::run().await.map(|()| ExitCode::SUCCESS);
     }
@@ -129,15 +156,13 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
         !planted || model::injected_faults::plant(None),
         "this build has no planted bugs: build it with --workspace"
     );
-    ensure!(
-        arguments.faults.is_empty() || arguments.level == Level::Containers,
-        "--faults needs --level containers"
-    );
-    if let Some(path) = &arguments.report {
+    let kinds = arguments.kinds()?;
+    for (option, path) in [("--report", &arguments.report), ("--timeline", &arguments.timeline)] {
+        let Some(path) = path else { continue };
         let in_a_directory = std::path::absolute(path)?.parent().is_some_and(Path::is_dir);
         ensure!(
             in_a_directory && !path.is_dir(),
-            "--report needs a file in a directory, not {}",
+            "{option} needs a file in a directory, not {}",
             path.display()
         );
     }
@@ -147,29 +172,35 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     if arguments.bugs {
         return find_all_bugs(&arguments).await;
     }
+    let mut command = invitation(&arguments, process)?;
+    let schedules = if command.is_some() { 1 } else { arguments.schedules };
     let mut all = Outcome::default();
     let mut failed = Vec::new();
     let level = match arguments.level {
         Level::Processes => "processes",
         Level::Containers => "containers",
     };
-    for seed in arguments.seed..arguments.seed + arguments.schedules {
-        let plan = plan(&arguments, seed);
+    for seed in arguments.seed..arguments.seed + schedules {
+        let plan = plan(&arguments, kinds.as_deref(), seed);
         let again = format!("--seed {seed} --time {} --rate {}", arguments.time, arguments.rate);
+        let faults = Vec::from_iter(plan.steps.iter().map(|step| step.kind.to_string())).join(",");
         let replay = match arguments.level {
-            Level::Processes => {
+            Level::Processes if kinds.is_none() => {
                 format!("{} --level {level} --schedules 1 {again}", std::env::current_exe()?.display())
             }
-            Level::Containers => {
-                let faults: Vec<_> = plan.steps.iter().map(|step| step.kind.to_string()).collect();
-                format!("deploy/chaos {again} --faults {}", faults.join(","))
-            }
-        };
+            Level::Processes => format!("deploy/chaos --no-docker {again} --faults {faults}"),
+            Level::Containers => format!("deploy/chaos {again} --faults {faults}"),
+        } + if command.is_some() { " -- COMMAND" } else { "" };
         println!("schedule {seed}, {} servers: {replay}", plan.servers);
-        let outcome = match arguments.level {
-            Level::Processes => schedule(&arguments, &plan, arguments.planted.clone()).await?,
-            Level::Containers => compose(&arguments, &plan).await?,
+        let mut outcome = match arguments.level {
+            Level::Processes => {
+                schedule(&arguments, &plan, arguments.planted.clone(), command.take()).await?
+            }
+            Level::Containers => compose(&arguments, &plan, command.take()).await?,
         };
+        if let Some(kinds) = &kinds {
+            outcome.promises.retain(|promise| tests::chaos::faults::can_check(kinds, *promise));
+        }
         let found = outcome.faults_found(f64::from(arguments.min_rate.unwrap_or(arguments.rate / 4)));
         if !found.is_empty() {
             failed.push(format!("schedule {seed} failed, {}; again with: {replay}", found.join(", ")));
@@ -185,17 +216,30 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
             .with_context(|| format!("cannot write {}", path.display()))?;
         println!("\nThe whole report is in {}", path.display());
     }
-    Ok(if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    if let Some(status) = all.status {
+        let timeline =
+            arguments.timeline.as_ref().map(|path| format!(" The timeline is in {}", path.display()));
+        println!("The command has ended with the status {status}.{}", timeline.unwrap_or_default());
+    }
+    Ok(ExitCode::from(all.status.filter(|status| *status != 0).unwrap_or(u8::from(!failed.is_empty()))))
 }
 
-fn plan(arguments: &Arguments, seed: u64) -> Plan {
+fn invitation(arguments: &Arguments, process: &Process) -> anyhow::Result<Option<Invitation>> {
+    if arguments.command.is_empty() {
+        return Ok(None);
+    }
+    let create =
+        |path: &PathBuf| File::create(path).with_context(|| format!("cannot write {}", path.display()));
+    let timeline = arguments.timeline.as_ref().map(create).transpose()?;
+    Invitation::with_own_output(arguments.command.clone(), timeline, process.clone()).map(Some)
+}
+
+fn plan(arguments: &Arguments, kinds: Option<&[Kind]>, seed: u64) -> Plan {
     let time = Duration::from_secs(arguments.time);
-    let plan = match arguments.level {
-        Level::Processes => Plan::draw(seed, loopback::KINDS, time),
-        Level::Containers => {
-            let kinds = if arguments.faults.is_empty() { containers::KINDS } else { &arguments.faults };
-            let mut plan =
-                Plan { servers: arguments.servers.len(), repeat_for: time, ..Plan::of(seed, kinds) };
+    let plan = match kinds {
+        None => Plan::draw(seed, &Level::Processes.faults(false), time),
+        Some(kinds) => {
+            let mut plan = Plan { repeat_for: time, ..Plan::of(seed, kinds) };
             plan.steps.iter_mut().for_each(|step| step.length += containers::LEASE);
             plan
         }
@@ -211,39 +255,42 @@ fn report(level: &str, all: &Outcome, failed: &[String]) -> String {
     format!("# Fault test of Drover {}, {level} level\n\n{verdict}\n\n{all}", runtime::DROVER_VERSION,)
 }
 
-async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> {
+async fn compose(arguments: &Arguments, plan: &Plan, command: Option<Invitation>) -> anyhow::Result<Outcome> {
     ensure!(
         arguments.addr.len() == arguments.servers.len() && !arguments.servers.is_empty(),
         "--servers needs one container per address; use deploy/chaos"
     );
-    let kinds: Vec<Kind> = plan.steps.iter().map(|step| step.kind).collect();
     let site = Containers {
         addresses: arguments.addr.clone(),
         servers: arguments.servers.clone(),
         clients: arguments.clients.clone(),
-        network: arguments.network.clone(),
         wipe_command: arguments.wipe_command.clone(),
     };
-    let mut outcome = go(site, plan).await?;
-    outcome.promises.retain(|promise| containers::can_check(&kinds, *promise));
-    Ok(outcome)
+    go(site, plan, command).await
 }
 
-async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -> anyhow::Result<Outcome> {
+async fn schedule(
+    arguments: &Arguments,
+    plan: &Plan,
+    planted: Option<String>,
+    command: Option<Invitation>,
+) -> anyhow::Result<Outcome> {
+    let (clients, nodes) = if command.is_some() { (0, 3) } else { (10, 0) };
     let options = loopback::Options {
         bin: arguments.bin.clone().map_or_else(tests::program::find, Ok)?,
         dir: arguments.dir.clone().unwrap_or_else(std::env::temp_dir),
         servers: plan.servers,
-        clients: 10,
+        clients,
+        nodes,
         planted,
         seed: plan.seed,
         backlog_max: 0,
     };
-    go(Loopback::start(&options).await?, plan).await
+    go(Loopback::start(&options).await?, plan, command).await
 }
 
-async fn go<S: Site>(mut site: S, plan: &Plan) -> anyhow::Result<Outcome> {
-    let outcome = run::run(&mut site, plan).await?;
+async fn go<S: Site>(mut site: S, plan: &Plan, command: Option<Invitation>) -> anyhow::Result<Outcome> {
+    let outcome = run::run(&mut site, plan, command).await?;
     if outcome.verdict.violations() > 0 && !plan.stop_at_violation {
         for promise in Promise::ALL {
             outcome
@@ -285,7 +332,7 @@ async fn find_bug(arguments: &Arguments, search: &BugSearch) -> anyhow::Result<O
     for seed in arguments.seed..arguments.seed + ATTEMPTS {
         println!("{} planted, schedule {seed}", search.bug);
         let plan = Plan { stop_at_violation: true, ..Plan::of(seed, search.kinds) };
-        let outcome = schedule(arguments, &plan, Some(search.bug.to_string())).await?;
+        let outcome = schedule(arguments, &plan, Some(search.bug.to_string()), None).await?;
         for promise in Promise::ALL {
             if let Some(message) = outcome.verdict.of(promise).messages.first() {
                 return Ok(Some(format!("{promise}: {}", message.chars().take(160).collect::<String>())));

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use tokio::process::Command;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::health::{self, PAUSE, TIMEOUT};
 use super::site::{FaultContext, Site};
@@ -16,25 +16,6 @@ use super::{Kind, Step};
 use crate::invariant::settled::Copies;
 use crate::invariant::{Promise, restarts};
 use crate::workload::services;
-
-/// The faults of this level, in schedule order.
-pub const KINDS: &[Kind] = &[
-    Kind::KillLeader,
-    Kind::MinorityLeads,
-    Kind::PauseFollower,
-    Kind::KillAll,
-    Kind::Wipe,
-    Kind::MajorityLeads,
-    Kind::Transfer,
-    Kind::KillAgent,
-    Kind::PauseLeader,
-    Kind::Rolling,
-    Kind::KillFollower,
-    Kind::LoseQuorum,
-    Kind::SlowLink,
-    Kind::FarServer,
-    Kind::LongCut,
-];
 
 /// All promises except `DamageTolerance`, which needs a server's files, and `TaskSurvival`, which needs to kill an
 /// agent without its tasks.
@@ -50,30 +31,8 @@ const PROMISES: &[Promise] = &[
     Promise::SlowIsNotDead,
 ];
 
-/// Whether one of these faults leads to a check of the promise.
-pub fn can_check(kinds: &[Kind], promise: Promise) -> bool {
-    let needs_one_of: &[Kind] = match promise {
-        Promise::MinorityRefusal => &[Kind::MinorityLeads, Kind::MajorityLeads],
-        Promise::SlowIsNotDead => &[Kind::SlowLink, Kind::FarServer, Kind::LongCut],
-        Promise::ServerRestart => &[
-            Kind::KillLeader,
-            Kind::KillFollower,
-            Kind::KillAll,
-            Kind::LoseQuorum,
-            Kind::Rolling,
-            Kind::Wipe,
-        ],
-        _ => return true,
-    };
-    kinds.iter().any(|kind| needs_one_of.contains(kind))
-}
-
 /// Time after which a partitioned leader must have noticed. A fault should last longer.
 pub const LEASE: Duration = Duration::from_secs(2);
-/// Timeout of a request from inside a container.
-const INSIDE: Duration = Duration::from_secs(4);
-const JOBS: &str = "http://127.0.0.1:4646/v1/jobs?per_page=1";
-const STALE: &str = "http://127.0.0.1:4646/v1/jobs?per_page=1&stale";
 
 /// The cluster, as compose has started it.
 #[derive(Debug, Clone)]
@@ -84,8 +43,6 @@ pub struct Containers {
     pub servers: Vec<String>,
     /// Names of the client agents' containers.
     pub clients: Vec<String>,
-    /// The Docker network of the cluster.
-    pub network: String,
     /// A command that recreates the service `{}` with an empty volume.
     pub wipe_command: String,
 }
@@ -132,59 +89,8 @@ impl Containers {
         docker(&["unpause", &self.servers[server]]).await.map(drop)
     }
 
-    /// Disconnects a server from the network. That removes its published ports, so it is probed from inside its
-    /// container.
-    async fn cut_off(&self, context: &FaultContext, server: usize, length: Duration) -> anyhow::Result<()> {
-        let name = &self.servers[server];
-        self.check_probes_work(name).await?;
-        docker(&["network", "disconnect", &self.network, name]).await?;
-        sleep(LEASE).await;
-        self.probe(context, name).await;
-        sleep(length.saturating_sub(LEASE)).await;
-        docker(&["network", "connect", "--alias", &self.service(server), &self.network, name]).await.map(drop)
-    }
-
     fn service(&self, server: usize) -> String {
         format!("server{}", server + 1)
-    }
-
-    /// Sends a partitioned server requests that it must refuse. [`Containers::check_probes_work`] has shown that they succeed
-    /// without the partition.
-    async fn probe(&self, context: &FaultContext, name: &str) {
-        let (write, read, stale) =
-            tokio::join!(write(name), inside(name, &[JOBS]), inside(name, &["-S", STALE]));
-        context.verdict.expect(Promise::MinorityRefusal, write.is_none(), || {
-            format!("{name} took a write in a minority")
-        });
-        context.verdict.expect(Promise::MinorityRefusal, read.is_none(), || {
-            format!("{name} answered a consistent read in a minority")
-        });
-        // A timeout is not a violation.
-        if let Some(headers) = stale {
-            let headers = headers.to_lowercase();
-            let value = |header: &str| headers.split_once(header)?.1.split_whitespace().next();
-            let old = value("x-nomad-lastcontact:").and_then(|ms| ms.parse::<u64>().ok());
-            let reports_lost_contact =
-                value("x-nomad-knownleader:") == Some("false") || old.is_some_and(|ms| ms > 1_000);
-            context.verdict.expect(Promise::MinorityRefusal, reports_lost_contact, || {
-                format!("{name}: a stale read says {headers}")
-            });
-        }
-    }
-
-    /// Checks that the requests of [`Containers::probe`] succeed on a connected server. Otherwise their failure would
-    /// prove nothing.
-    async fn check_probes_work(&self, name: &str) -> anyhow::Result<()> {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            let answers =
-                [write(name).await, inside(name, &[JOBS]).await, inside(name, &["-S", STALE]).await];
-            if answers.iter().all(Option::is_some) {
-                return Ok(());
-            }
-            ensure!(Instant::now() < deadline, "{name} cannot be asked from inside: {answers:?}");
-            sleep(PAUSE).await;
-        }
     }
 
     async fn wipe(&self, context: &FaultContext, server: usize) -> anyhow::Result<()> {
@@ -227,36 +133,7 @@ impl Containers {
     }
 }
 
-async fn write(name: &str) -> Option<String> {
-    let job = crate::job::unplaceable("minority").to_string();
-    inside(name, &["--post-data", &job, "http://127.0.0.1:4646/v1/jobs"]).await
-}
-
-/// Sends a request from inside a server's container. Returns `None` on error or timeout. Avoids `wget`'s own timeout,
-/// which crashes Debian's static busybox.
-async fn inside(name: &str, arguments: &[&str]) -> Option<String> {
-    let mut wget = Command::new("docker");
-    wget.args([
-        "exec",
-        name,
-        "/bin/busybox",
-        "timeout",
-        "2",
-        "/bin/busybox",
-        "wget",
-        "-q",
-        "-O",
-        "/dev/null",
-    ]);
-    let output = timeout(INSIDE, wget.args(arguments).kill_on_drop(true).output()).await.ok()?.ok()?;
-    output.status.success().then(|| String::from_utf8_lossy(&output.stderr).into_owned())
-}
-
 impl Site for Containers {
-    fn kinds(&self) -> &'static [Kind] {
-        KINDS
-    }
-
     fn promises(&self) -> Vec<Promise> {
         PROMISES.to_vec()
     }
@@ -269,6 +146,7 @@ impl Site for Containers {
         let (leader, followers) = health::roles(&context.http, &self.addresses).await?;
         let follower = followers[context.choose(followers.len())];
         let length = step.length;
+        context.timeline.begins(step.kind, leader, follower);
         match step.kind {
             Kind::KillLeader => self.kill(context, &[leader], length).await,
             Kind::KillFollower => self.kill(context, &[follower], length * 2).await,

@@ -1,18 +1,18 @@
-//! The processes level: real servers that talk through a proxy on loopback, simulated client agents, and one real
-//! client agent with real tasks.
+//! The processes level: real servers that talk through a proxy on loopback, simulated or real client agents for the
+//! load, and one real client agent whose tasks must survive.
 
 mod absence;
 mod faults;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::Context;
 use require::require_some;
 
+use super::Step;
 use super::health::{self, PAUSE, TIMEOUT};
 use super::site::{FaultContext, Site};
-use super::{Kind, Step};
 use crate::cluster::{Cluster, Setup, Times};
 use crate::fault::host::BadHosts;
 use crate::fault::proxy::{End, Links};
@@ -22,38 +22,7 @@ use crate::invariant::settled::Copies;
 use crate::invariant::tasks::{self, Tasks};
 use crate::swarm::{self, Swarm};
 use crate::workload::http::Http;
-
-/// The faults of the processes level, in schedule order.
-pub const KINDS: &[Kind] = &[
-    Kind::KillLeader,
-    Kind::MinorityLeads,
-    Kind::PauseFollower,
-    Kind::KillAll,
-    Kind::SlowDisk,
-    Kind::Wipe,
-    Kind::Transfer,
-    Kind::MajorityLeads,
-    Kind::KillAgent,
-    Kind::OneWay,
-    Kind::TornTail,
-    Kind::Bridge,
-    Kind::PauseLeader,
-    Kind::KillFollower,
-    Kind::HangingDisk,
-    Kind::Delay,
-    Kind::Replace,
-    Kind::FlipLog,
-    Kind::Reset,
-    Kind::FailingDisk,
-    Kind::Rolling,
-    Kind::FlipTables,
-    Kind::RestartSwarm,
-    Kind::ClockJump,
-    Kind::FullDisk,
-    Kind::LoseQuorum,
-    Kind::AgentAway,
-    Kind::Restore,
-];
+use crate::workload::services;
 
 /// Frequent snapshots and a short log, so that even short runs install snapshots.
 const SERVER_LINES: &str = "  raft_snapshot_threshold = 400\n  raft_trailing_logs = 50\n";
@@ -70,6 +39,8 @@ pub struct Options {
     pub servers: usize,
     /// How many simulated client agents.
     pub clients: usize,
+    /// How many real client agents run the load's tasks. Only one of the two numbers may be above 0.
+    pub nodes: usize,
     /// The bug that is planted in every process.
     pub planted: Option<String>,
     pub seed: u64,
@@ -111,6 +82,10 @@ impl Loopback {
         let agent = cluster
             .add_client_with(&format!("  node_pool = \"{}\"\n", tasks::POOL), &environment.of(None))?;
         links.assign(process(&cluster, agent)?, End::Clients);
+        for _ in 0..options.nodes {
+            let node = cluster.add_client_with("", &environment.of(None))?;
+            links.assign(process(&cluster, node)?, End::Clients);
+        }
         cluster.leader().await?;
         let swarm = Swarm::begin(swarm::Options {
             servers: cluster.reached_at(),
@@ -120,7 +95,7 @@ impl Loopback {
             seed: options.seed,
             ..swarm::Options::default()
         });
-        cluster.await_ready_nodes(options.clients + 1).await?;
+        cluster.await_ready_nodes(options.clients + options.nodes + 1).await?;
         let tasks = Tasks::begin(cluster.dir(), &Http::new()?, &cluster.addresses()).await?;
         let (servers, planted) = (options.servers, options.planted.clone());
         let (seed, keep) = (options.seed, options.dir.clone());
@@ -187,6 +162,28 @@ impl Loopback {
     }
 }
 
+/// The load's processes whose working directory is below `dir`. A child that a shell has just forked is left out.
+fn copies_below(dir: &Path) -> Copies {
+    let name_of = |process: &Path| {
+        std::fs::read_link(process.join("cwd")).ok().filter(|cwd| cwd.starts_with(dir))?;
+        let words = std::fs::read_to_string(process.join("cmdline")).ok()?;
+        words.split('\0').find_map(|word| word.strip_prefix(services::MARK)).map(str::to_owned)
+    };
+    let parent_of = |process: &Path| {
+        let status = std::fs::read_to_string(process.join("status")).ok()?;
+        Some(Path::new("/proc").join(status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim()))
+    };
+    let mut copies = Copies::new();
+    for process in std::fs::read_dir("/proc").into_iter().flatten().flatten().map(|entry| entry.path()) {
+        if let Some(name) =
+            name_of(&process).filter(|_| parent_of(&process).is_some_and(|up| name_of(&up).is_none()))
+        {
+            copies.entry(name).or_default().push(process.display().to_string());
+        }
+    }
+    copies
+}
+
 /// The environment variables of the agent processes.
 struct Environment<'a> {
     hosts: &'a Option<BadHosts>,
@@ -217,10 +214,6 @@ impl Environment<'_> {
 }
 
 impl Site for Loopback {
-    fn kinds(&self) -> &'static [Kind] {
-        KINDS
-    }
-
     fn promises(&self) -> Vec<Promise> {
         // The nodes' timers are short here, and that promise is about the default ones.
         Promise::ALL.into_iter().filter(|promise| *promise != Promise::SlowIsNotDead).collect()
@@ -258,6 +251,9 @@ impl Site for Loopback {
     }
 
     async fn copies(&self) -> Copies {
+        if self.swarm.is_empty() {
+            return copies_below(self.cluster.dir());
+        }
         let copies = self.swarm.observations().copies().into_iter();
         let describe =
             |copies: Vec<_>| copies.into_iter().map(|(id, node)| format!("{id} on {node}")).collect();

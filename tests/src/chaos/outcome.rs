@@ -35,6 +35,8 @@ pub struct Outcome {
     /// Checks and violations.
     pub verdict: Verdict,
     pub took: Duration,
+    /// The exit status of the user's command, if the run had one.
+    pub status: Option<u8>,
 }
 
 impl Outcome {
@@ -51,6 +53,7 @@ impl Outcome {
         self.promises.clone_from(&other.promises);
         self.verdict.add(&other.verdict);
         self.took += other.took;
+        self.status = other.status;
     }
 
     pub(super) fn count(&mut self, kind: Kind, times: u64, pause: Option<Duration>) {
@@ -82,7 +85,8 @@ impl Outcome {
         let mut found = Vec::new();
         for promise in Promise::ALL {
             let of = self.verdict.of(promise);
-            if of.checks == 0 && self.promises.contains(&promise) {
+            // A command may end before the fault that would have checked it.
+            if of.checks == 0 && self.status.is_none() && self.promises.contains(&promise) {
                 found.push(format!("{promise} was never checked"));
             }
             if of.broken > 0 {

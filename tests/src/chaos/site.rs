@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use runtime::Mint;
 
-use super::{Kind, Step};
+use super::Step;
+use super::timeline::Timeline;
 use crate::invariant::settled::Copies;
 use crate::invariant::{Promise, Verdict};
 use crate::workload::http::Http;
@@ -14,6 +15,7 @@ pub struct FaultContext {
     pub mint: Mint,
     pub verdict: Verdict,
     pub http: Http,
+    pub timeline: Timeline,
 }
 
 impl FaultContext {
@@ -32,8 +34,6 @@ impl FaultContext {
 /// An environment in which servers run. Dropping it stops everything it started.
 #[expect(async_fn_in_trait, reason = "only this package's own runner awaits them")]
 pub trait Site {
-    /// The supported faults.
-    fn kinds(&self) -> &'static [Kind];
     /// The promises that can be checked here.
     fn promises(&self) -> Vec<Promise>;
     /// HTTP addresses of the servers.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, ensure};
 use eventually::TIMEOUT;
-use raft::SnapshotArchive;
 use sha2::{Digest, Sha256};
+use snapshot_file::SnapshotArchive;
 use state::State;
 
 /// A server's state.

@@ -5,10 +5,12 @@
 //! | `hang JOB N` | A task runs on, and fails its check. |
 //! | `flap JOB N` | Its check passes for two of every twenty seconds. |
 //! | `loop JOB N` | It crashes every 15 seconds, and is restarted. |
+//! | `oom JOB N` | The kernel kills one of its processes for lack of memory, once. |
 //! | `lose-secret JOB` | The job's tasks run on, and none can start. |
 //! | `jam NODE` | The node's driver starts nothing, and reports no error. |
 //! | `driver-off NODE` | Its agent has no driver, and its tasks run on. |
 //! | `fill NODE` | Its disk is full. |
+//! | `unplug NODE` | The link of one of its host networks is dead. |
 //! | `skew NODE SECONDS` | Its clock is ahead. |
 //! | `readdress NODE` | It has another address. That stays. |
 
@@ -33,9 +35,10 @@ pub(crate) struct Accidents {
 impl World {
     pub(crate) fn have_accident(&mut self, verb: &str, name: &str, number: i64) {
         let illness = match verb {
-            "hang" => Illness::Hangs,
-            "flap" => Illness::Flaps,
-            "loop" => Illness::Loops,
+            "hang" => Some(Illness::Hangs),
+            "flap" => Some(Illness::Flaps),
+            "loop" => Some(Illness::Loops),
+            "oom" => None,
             "lose-secret" => return self.accidents.lost_secrets.extend([name.to_owned()]),
             "jam" => return self.accidents.jammed.extend([name.to_owned()]),
             _ => return self.befall_node(verb, name, number),
@@ -43,22 +46,26 @@ impl World {
         let all = self.machines.iter_mut().flat_map(|machine| machine.processes.values_mut());
         let mut own: Vec<_> = all.filter(|process| process.alloc.job_id == name && process.alive()).collect();
         let at = number.unsigned_abs() as usize % own.len().max(1);
-        if let Some(process) = own.get_mut(at) {
-            process.illness = Some(illness);
+        let Some(process) = own.get_mut(at) else { return };
+        match illness {
+            Some(_) => process.illness = illness,
+            None => process.run_out_of_memory(self.now_ns),
         }
     }
 
     pub(crate) fn mend_all(&mut self) {
+        self.heal();
         self.accidents.lost_secrets.clear();
         self.accidents.jammed.clear();
         (0..self.machines.len()).for_each(|at| self.switch_copies_off(at));
         for machine in &mut self.machines {
-            machine.processes.values_mut().for_each(|process| process.illness = None);
             for driver in machine.node.drivers.values_mut() {
                 machine.has_changed |= !std::mem::replace(&mut driver.healthy, true);
             }
             machine.has_changed |= std::mem::take(&mut machine.node.faults.clock_skew_seconds) != 0;
-            machine.has_changed |= machine.node.faults.reasons.remove(&ConditionKind::CannotWrite).is_some();
+            for kind in [ConditionKind::CannotWrite, ConditionKind::LinkDown] {
+                machine.has_changed |= machine.node.faults.reasons.remove(&kind).is_some();
+            }
         }
     }
 
@@ -70,6 +77,7 @@ impl World {
         match verb {
             "driver-off" => machine.node.drivers.values_mut().for_each(|driver| driver.healthy = false),
             "fill" => machine.node.faults.set(ConditionKind::CannotWrite, Some("The disk is full".into())),
+            "unplug" => machine.node.faults.set(ConditionKind::LinkDown, Some("eth1 is down".into())),
             "skew" => machine.node.faults.clock_skew_seconds = seconds,
             _ => {
                 machine.node.resources.networks.iter_mut().for_each(|network| network.ip = "192.0.2.2".into())

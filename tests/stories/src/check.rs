@@ -2,6 +2,7 @@
 //! decides with: each notion, such as "healthy", is defined again here. What it lets pass is an [`Excuse`].
 
 mod availability;
+mod budget;
 mod convergence;
 mod counts;
 mod disconnects;
@@ -30,6 +31,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use model::id::JobKey;
+use model::service_registration::Health;
 use model::{
     AllocId, Allocation, ClientStatus, Deployment, DeploymentId, DesiredStatus, Job, JobType, Node, NodeId,
     NodeStatus, Plan, TaskGroup,
@@ -38,6 +40,7 @@ use state::{Event, State};
 
 use crate::SECOND_NS;
 use crate::machine::{HOST_VOLUME, Machine};
+pub(crate) use budget::Mover;
 pub use excuse::Excuse;
 
 /// How long the leader may take to do what is due, with late commands and reports.
@@ -81,6 +84,7 @@ pub(crate) struct Checker {
     /// Since when each state that may not last has been seen, ns.
     lasting: BTreeMap<(&'static str, String), i64>,
     availability: availability::Ledger,
+    budget: budget::Ledger,
     finality: finality::Ledger,
     convergence: convergence::Ledger,
     holds: holds::Ledger,
@@ -127,6 +131,8 @@ impl Checker {
         self.no_older_version_on_newer_data(state, plan);
         self.stopped_work_stays_stopped(state, plan);
         self.update_stops_few(state, plan);
+        self.updates_keep_the_budget(state, plan);
+        self.scaling_replaces_nothing(state, plan);
         self.lower_count_is_careful(state, plan);
         self.priority_comes_first(state, plan);
         self.preferences_count(state, plan);
@@ -143,6 +149,7 @@ impl Checker {
     ) {
         self.note_reverts(state, events);
         self.note_holds(state);
+        let mut has_taken = false;
         for event in events {
             match event {
                 Event::Alloc { alloc, .. } => {
@@ -151,11 +158,12 @@ impl Checker {
                         self.canaries.insert(alloc.id);
                     }
                     self.note_availability(state, before.as_deref(), alloc, machines);
+                    has_taken |= self.note_taken(state, before.as_deref(), alloc);
                     self.note_finality(state, before.as_deref(), alloc);
                     self.note_convergence(state, before.as_deref(), alloc);
                     self.start_has_waited(state, before.as_deref(), alloc);
                     self.move_was_asked(state, before.as_deref(), alloc, now_ns);
-                    self.turn_is_due(state, before.as_deref(), alloc);
+                    self.turn_is_due(state, before.as_deref(), alloc, now_ns);
                     if before.is_none() {
                         self.replacement_follows_policy(alloc, now_ns);
                     }
@@ -173,6 +181,7 @@ impl Checker {
                 _ => {}
             }
         }
+        self.count_taken(state, has_taken);
     }
 
     pub(crate) fn after_second(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
@@ -187,11 +196,12 @@ impl Checker {
         }
     }
 
-    /// The deployments that this version of a job has had.
+    /// The deployments that this version of a job has had, and the failed one that it has only scaled.
     fn deployments_of<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Deployment>> {
         let wanted = (&job.id, job.create_index, job.version);
         self.deployments.values().filter(move |deployment| {
             (&deployment.job_id, deployment.job_create_index, deployment.job_version) == wanted
+                || job.kept_failure.as_ref().is_some_and(|kept| kept.deployment_id == deployment.id)
         })
     }
 }
@@ -235,6 +245,23 @@ fn runs(state: &State, alloc: &Allocation) -> bool {
 
 fn is_healthy(state: &State, alloc: &Allocation) -> bool {
     runs(state, alloc) && verdict(alloc) == Some(true)
+}
+
+/// True if it runs and passes its check, by all that its node has told the servers.
+fn serves(state: &State, alloc: &Allocation) -> bool {
+    let is_reachable = |node: &Arc<Node>| {
+        let has = |address: &String| node.resources.networks.iter().any(|network| network.ip == *address);
+        node.driver_healthy("raw_exec") && alloc.resources.ports.iter().all(|port| has(&port.host_ip))
+    };
+    let is_checked = !alloc.job.task_groups[0].tasks[0].services.is_empty();
+    let passes = || {
+        let mut own = state.services_of_alloc(alloc.id).peekable();
+        own.peek().is_some() && own.all(|service| service.health() == Health::Passing)
+    };
+    runs(state, alloc)
+        && alloc.task_states.values().all(|task| task.state == model::TaskRunState::Running)
+        && state.node(alloc.node_id).is_some_and(is_reachable)
+        && (!is_checked || passes())
 }
 
 fn in_contact(state: &State, node: NodeId) -> bool {

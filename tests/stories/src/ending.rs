@@ -38,6 +38,17 @@ impl World {
         self.mend_all();
         self.mend_storage();
         self.bring_nodes_back();
+        // After a restore, a node brings back the holds that the backup lacks.
+        let is_late = |world: &World| {
+            let mut connected = world.machines.iter().filter(|machine| machine.connected());
+            connected.any(|machine| world.state.node(machine.id).is_some_and(|node| node.owes_inventory))
+        };
+        for _ in 0..3 {
+            if is_late(self) {
+                self.tick();
+            }
+        }
+        self.heal();
         self.calm_outside();
         self.check_volumes_arrive();
         let quiet = self.settle(false)?;
@@ -72,6 +83,7 @@ impl World {
     /// Gives every job a version that works and enough room for it, as an operator would.
     fn deploy_good_versions(&mut self) {
         self.step("stop hog");
+        self.enlarge_machines_for_own_volumes();
         let dead = |node| self.machines.iter().any(|machine| machine.id == node && machine.dead);
         let mut jobs: Vec<Job> = self.state.jobs().map(|(_, job, _)| (**job).clone()).collect();
         jobs.retain(|job| !job.stop);

@@ -16,8 +16,15 @@ pub fn find_injected(bug: Bug, mut seeds: Range<u64>) -> Option<(u64, Breach)> {
     seeds.find_map(|seed| {
         let story = invent(seed, needed_features(bug));
         let breach = tell_with(Some(bug), &story).err()?;
+        own_promise(bug).is_none_or(|promise| breach.promise == promise).then_some(())?;
         tell_with(None, &story).is_ok().then_some((seed, breach))
     })
+}
+
+/// The promise that has to find the bug, if another would find it first, and hide that this one checks nothing.
+fn own_promise(bug: Bug) -> Option<&'static str> {
+    matches!(bug, Bug::JobsShareTheirVolumes | Bug::PurgeForgetsOwnVolumes)
+        .then_some(crate::own_volumes::PROMISE)
 }
 
 fn needed_features(bug: Bug) -> &'static [Feature] {
@@ -27,6 +34,12 @@ fn needed_features(bug: Bug) -> &'static [Feature] {
         | Bug::QueuePlaceFreedEarly
         | Bug::SurgeEndsEarly
         | Bug::RoundIgnoresVerdict => &[Feature::Pacing],
+        Bug::RestartIgnoresBudget => &[Feature::Pacing, Feature::Illnesses],
+        Bug::ProtectedIgnoresIdleMembers => &[Feature::Protected, Feature::Illnesses],
+        Bug::UpdateTrustsOldVerdict
+        | Bug::LowerCountTrustsOldVerdict
+        | Bug::MoveIgnoresBudget
+        | Bug::UpdateIgnoresBudget => &[Feature::Illnesses],
         Bug::ChecksIgnoredAfterDeployment | Bug::ConditionNeverClears | Bug::SilentServerAdmitsCopy => {
             &[Feature::Accidents]
         }

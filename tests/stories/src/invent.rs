@@ -2,6 +2,7 @@
 
 mod accidents;
 mod features;
+mod illnesses;
 mod pacing;
 mod regions;
 mod restores;
@@ -71,6 +72,9 @@ pub fn invent(seed: u64, forced: &[Feature]) -> String {
     }
     author.set_up();
     author.add_events();
+    if author.has(Feature::Illnesses) {
+        author.add_illnesses(Random::new(seed.rotate_left(17)));
+    }
     if author.has(Feature::Accidents) {
         author.add_accidents();
     }

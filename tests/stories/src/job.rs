@@ -152,6 +152,7 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         }
         "sticky" => group.ephemeral_disk.sticky = true,
         "cpu" => group.tasks[0].resources.cpu = number(value),
+        "memory" => group.tasks[0].resources.memory_mb = number(value),
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
         other => panic!("no word of a job: {other}"),
     }

@@ -67,9 +67,10 @@ impl World {
             match &order.command {
                 Command::Operate { operation: Operation::AdvanceDrains { allocs, .. } } => {
                     self.checker.before_drain(&self.state, allocs, &self.machines, self.now_ns);
+                    self.checker.moves_keep_the_budget(&self.state, allocs, self.now_ns);
                 }
                 Command::Operate { operation: Operation::AdvanceMoves { steps, .. } } => {
-                    self.checker.before_moves(&self.state, steps, &self.machines);
+                    self.checker.before_moves(&self.state, steps, &self.machines, self.now_ns);
                 }
                 _ => {}
             }

@@ -19,6 +19,7 @@ mod invent;
 mod job;
 mod leader;
 mod machine;
+mod members;
 mod own_volumes;
 mod pacing;
 mod process;

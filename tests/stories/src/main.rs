@@ -31,6 +31,9 @@ struct Arguments {
     /// Plant each mended fault again, and fail unless one of the seeds finds it.
     #[arg(long)]
     bugs: bool,
+    /// With --bugs, plant only these, such as `move-ignores-budget`.
+    #[arg(long, value_delimiter = ',', requires = "bugs")]
+    only: Vec<String>,
     /// Give every story these features, beside those that its seed draws.
     #[arg(long, value_delimiter = ',')]
     with: Vec<Feature>,
@@ -65,7 +68,14 @@ fn tell_one(story: &str) -> bool {
 
 fn find_planted(arguments: &Arguments) -> bool {
     let mut all_found = true;
-    for bug in Bug::OF_SCHEDULING {
+    let is_asked = |bug: &Bug| arguments.only.is_empty() || arguments.only.contains(&bug.to_string());
+    if let Some(unknown) =
+        arguments.only.iter().find(|name| Bug::OF_SCHEDULING.iter().all(|bug| bug.to_string() != **name))
+    {
+        eprintln!("the stories have no bug named {unknown}");
+        return false;
+    }
+    for bug in Bug::OF_SCHEDULING.into_iter().filter(is_asked) {
         let seeds = arguments.first..arguments.first + arguments.seeds;
         match find_injected(bug, seeds) {
             Some((seed, breach)) => println!("{bug}: found by seed {seed}: {breach}"),

@@ -10,7 +10,7 @@ use state::{Command, Operation};
 
 use crate::world::World;
 
-const PROMISE: &str = "OwnVolumeStays";
+pub(crate) const PROMISE: &str = "OwnVolumeStays";
 
 #[derive(Default)]
 pub(crate) struct Disks {
@@ -57,6 +57,16 @@ impl World {
             self.machines.iter().flat_map(|machine| machine.processes.values()).map(|process| &process.alloc);
         let allocs = self.state.allocs().chain(on_machines).filter(|alloc| alloc.job.registered_id() == job);
         self.disks.released.extend(allocs.map(|alloc| alloc.id));
+    }
+
+    /// A job cannot leave the machine on which it has made its volume, so a spare node gives it no room.
+    pub(crate) fn enlarge_machines_for_own_volumes(&mut self) {
+        if self.state.jobs().any(|(_, job, _)| job.brings_volumes()) {
+            for machine in &mut self.machines {
+                machine.node.resources.cpu_shares = machine.node.resources.cpu_shares.max(3_000);
+                machine.has_changed = true;
+            }
+        }
     }
 
     /// After a restore, no job gets a new volume until an operator has purged the nodes that will never report.

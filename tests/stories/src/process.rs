@@ -250,7 +250,9 @@ impl Process {
             Phase::Ended(status) => status,
         };
         let mut task = self.task.clone();
-        if !self.ended() {
+        if self.ended() {
+            task.events.splice(0..0, self.history.last_oom_kill().cloned());
+        } else {
             task.events.extend_from_slice(&self.history.events);
         }
         let has_service = old_agent || !self.alloc.job.task_groups[0].tasks[0].services.is_empty();

@@ -25,8 +25,20 @@ pub struct Script {
 impl Script {
     /// A cluster with the nodes `n1`, `n2` and so on.
     pub fn start(nodes: usize) -> Script {
-        let mut script = Script { world: World::new(true, FeatureLevel::KNOWN) };
+        Script::at_level(FeatureLevel::KNOWN, nodes)
+    }
+
+    /// The same with a server of an older release, until the step `raise`.
+    pub fn at_level(level: FeatureLevel, nodes: usize) -> Script {
+        let mut script = Script { world: World::new(true, level) };
         (1..=nodes).for_each(|number| script.step(&format!("node n{number}")));
+        script
+    }
+
+    /// The same with nodes that have ports, which a job with the word `checked` needs.
+    pub fn with_ports(nodes: usize) -> Script {
+        let mut script = Script::start(0);
+        (1..=nodes).for_each(|number| script.step(&format!("node n{number} ports")));
         script
     }
 
@@ -63,6 +75,17 @@ impl Script {
     /// Lets an allocation's task crash.
     pub fn crash(&mut self, alloc: &Alloc) {
         self.act_on("crash", alloc);
+    }
+
+    /// Lets an allocation run on and fail its check, until the step `heal`. Returns when the servers know that.
+    pub fn hang(&mut self, alloc: &Alloc) {
+        self.act_on("hang", alloc);
+        self.step("wait 2");
+    }
+
+    /// Holds an allocation stopped, until the step `heal`.
+    pub fn hold(&mut self, alloc: &Alloc) {
+        self.act_on("hold", alloc);
     }
 
     /// Forces a launch of a periodic job, and returns the child's id.

@@ -17,6 +17,7 @@ use state::{Command, DeploymentAction, JobOperation, Operation};
 use crate::SECOND_NS;
 use crate::job::{job, number};
 use crate::machine::Machine;
+use crate::process::Illness;
 use crate::random::Random;
 use crate::world::World;
 
@@ -45,12 +46,13 @@ impl World {
                 self.register(Job { forced_ns, ..job(name, words) });
             }
             "hang" | "flap" | "loop" | "lose-secret" | "jam" | "fill" | "skew" | "readdress"
-            | "driver-off" => {
+            | "driver-off" | "oom" | "unplug" => {
                 self.have_accident(verb, name, words.next().map_or(0, number));
             }
             "clone" | "admit" | "restart" | "lose-state" | "reclaim" => {
                 self.change_identity(verb, name, words.next().unwrap_or_default())
             }
+            "heal" => self.heal(),
             "mend-all" => self.mend_all(),
             "release" => self.release_claims(name),
             "rebalance" => drop(self.rebalance()),
@@ -164,7 +166,11 @@ impl World {
             {
                 return;
             }
-            "purge-node" => Command::Operate { operation: Operation::PurgeNode { node_id, seed } },
+            "purge-node" => {
+                // The servers cannot reach a node that they have forgotten.
+                machine.last_away_ns = now_ns;
+                Command::Operate { operation: Operation::PurgeNode { node_id, seed } }
+            }
             "back" => {
                 machine.silent_since_ns.take_if(|_| !machine.dead);
                 return machine.copies.iter_mut().for_each(|copy| copy.silent_since_ns = None);
@@ -192,7 +198,8 @@ impl World {
             "fail" => DeploymentAction::Fail,
             "unblock" => DeploymentAction::Unblock,
             "force" | "dispatch" | "secret" | "load" => return self.change_paced(verb, job, number),
-            "stop-alloc" | "interrupt" | "crash" | "reschedule" => {
+            "proceed" => return self.proceed(job),
+            "stop-alloc" | "interrupt" | "crash" | "reschedule" | "hold" => {
                 return self.change_allocs(verb, job, number);
             }
             _ => return self.rewrite_job(verb, job, number, deployment.is_some()),
@@ -234,6 +241,11 @@ impl World {
                 };
                 self.checker.asked_to_run(&job.id);
                 self.apply(Command::OperateJob { operation });
+                if let Some(scaled) =
+                    self.state.job(&job.key()).filter(|scaled| scaled.version > job.version && !job.stop)
+                {
+                    self.checker.note_scaled(&self.state, scaled);
+                }
             }
             "start" if job.stop => self.submit(Job { stop: false, origin: None, ..job.clone() }),
             "eval" | "scale" | "start" => {}
@@ -257,6 +269,8 @@ impl World {
 
     pub(crate) fn change_alloc(&mut self, verb: &str, job: &Job, alloc: &Allocation) {
         let transition = match verb {
+            "hold" => return self.hold(alloc, true),
+            "hang" => return self.infect(alloc.id, Illness::Hangs),
             "crash" => {
                 let processes =
                     self.machines.iter_mut().filter_map(|machine| machine.processes.get_mut(&alloc.id));

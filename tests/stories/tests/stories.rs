@@ -6,10 +6,13 @@ mod rules {
     mod canaries;
     mod clones;
     mod counts;
+    mod failed_releases;
     mod finality;
     mod late_nodes;
+    mod maintenance;
     mod nodes;
     mod own_volumes;
+    mod serving;
     mod updates;
     mod without_operator;
 }

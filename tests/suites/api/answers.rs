@@ -86,6 +86,9 @@ async fn readers_that_have_stopped_take_only_their_teams_share() {
     assert!(refusal.0 == 429 && refusal.1.contains("retry-after"), "{refusal:?}");
     // The refusal must not look like the file's content.
     assert_eq!(large.request("a", &path).send().await.unwrap().status(), 429);
+    let start =
+        format!("/v1/client/fs/readat/{}?path=alloc/logs/main.stdout.0&offset=0&limit=4", large.writer);
+    assert_eq!(large.request("a", &start).send().await.unwrap().text().await.unwrap(), "y\ny\n");
     assert_eq!(Reader::get(&large, "b", &path).await.head().await.0, 200);
     assert!(large.put("a", "/v1/jobs?namespace=a", &wide_job("later", "batch", 1)).await.0 == 200);
     // Nor must a refusal that the server passes on, such as the node's of a 65th reader.
@@ -241,14 +244,21 @@ async fn a_node_counts_the_logs_that_a_server_reads_and_a_command_waits_for_room
         assert_eq!(reader.head().await.0, status);
         stopped.push(reader);
     }
-    let mut command = Command::new(tests::bin());
-    command.args(["alloc", "logs", "-namespace=a", "-tail", "-c=4", &large.writer]);
-    command.env("NOMAD_ADDR", large.cluster.address(0)).env("NOMAD_TOKEN", &large.tokens["a"]);
-    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let said = BufReader::new(child.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
+    let command = |words: &[&str]| {
+        let mut command = Command::new(tests::bin());
+        command.args(words).env("NOMAD_NAMESPACE", "a").stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.env("NOMAD_ADDR", large.cluster.address(0)).env("NOMAD_TOKEN", &large.tokens["management"]);
+        command.stdin(Stdio::null()).spawn().unwrap()
+    };
+    // A short log is no stream.
+    let output = command(&["alloc", "logs", "-tail", "-c=4", &large.writer]).wait_with_output().unwrap();
+    assert!(output.stderr.is_empty() && output.stdout == b"y\ny\n", "{output:?}");
+
+    let mut shell = command(&["alloc", "exec", &large.writer, "/bin/echo", "in"]);
+    let said = BufReader::new(shell.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
     drop(stopped);
-    let output = child.wait_with_output().unwrap();
-    assert!(said.contains("trying again") && output.stdout == b"y\ny\n", "{said} {output:?}");
+    let output = shell.wait_with_output().unwrap();
+    assert!(said.contains("trying again") && output.stdout == b"in\n", "{said} {output:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,6 +5,8 @@ use tests::eventually::eventually;
 use tests::job::{raw_exec, unplaceable};
 
 use crate::setups::cluster::cluster;
+use crate::setups::job_file::of_type;
+use crate::setups::site::Site;
 
 /// A write whose answer has no body.
 async fn write(cluster: &tests::cluster::Cluster, path: &str, body: &Value) {
@@ -84,4 +86,57 @@ async fn fields_that_api_clients_send_and_expect_are_supported() {
     cluster.put(0, "/v1/jobs?namespace=apps", &json!({ "Job": job })).await.unwrap();
     let policies = cluster.get(0, "/v1/scaling/policies?namespace=apps").await.unwrap();
     assert_eq!(policies[0]["Target"]["Namespace"], "apps");
+}
+
+#[tokio::test]
+async fn a_tag_changes_no_status_and_inspect_names_check_restart() {
+    let site = Site::start(0).await;
+    let job =
+        of_type("batch", "report").with_on_job("parameterized {}").with("service {\nprovider = \"nomad\"\n}");
+    site.run(&job).await;
+    site.run(&job.changed()).await;
+    site.put("/v1/job/report/versions/first/tag", json!({ "Version": 0 })).await;
+    assert_eq!(site.get("/v1/job/report/versions").await["Versions"][1]["Status"], "running");
+    site.prints("job inspect report", 0, r#""CheckRestart": null"#).await;
+}
+
+/// Nomad stores U+FFFD, which would change a password in silence.
+#[tokio::test]
+async fn a_text_that_is_no_unicode_is_refused_with_its_cause() {
+    let site = Site::start(0).await;
+    for (value, cause) in
+        [(&b"caf\xe9"[..], "not UTF-8"), (br"a\ud83db", "surrogate"), (br"a\ude00", "surrogate")]
+    {
+        let body = [br#"{"Items":{"k":""#, value, br#""}}"#].concat();
+        let answer = reqwest::Client::new()
+            .put(site.cluster.address(0) + "/v1/var/a")
+            .body(body)
+            .send()
+            .await
+            .unwrap();
+        let (status, text) = (answer.status(), answer.text().await.unwrap());
+        assert!(status == 400 && text.contains(cause), "{status} {text}");
+    }
+}
+
+#[tokio::test]
+async fn a_body_that_names_another_object_than_its_path_changes_neither() {
+    let site = Site::start(2).await;
+    site.run(&of_type("service", "web")).await;
+    for (field, refusal) in [("Job", "did not match URL"), ("Namespace", "did not match header")] {
+        let body = json!({ "Count": 2, "Target": { "Group": "g", field: "other" } });
+        refused(site.cluster.put(0, "/v1/job/web/scale", &body).await, refusal);
+    }
+    let nodes = site.list("/v1/nodes").await;
+    let [first, second] = [0, 1].map(|at| nodes[at]["ID"].as_str().unwrap());
+    let drain = json!({ "NodeID": second, "DrainSpec": { "Deadline": -1 } });
+    refused(
+        site.cluster.put(0, &format!("/v1/node/{first}/drain"), &drain).await,
+        "not the node of the path",
+    );
+
+    // Here the query wins, as in Nomad.
+    let meta = json!({ "NodeID": second, "Meta": { "rack": "7" } });
+    site.put(&format!("/v1/client/metadata?node_id={first}"), meta).await;
+    assert_eq!(site.get(&format!("/v1/client/metadata?node_id={first}")).await["Dynamic"]["rack"], "7");
 }

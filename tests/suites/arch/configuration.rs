@@ -28,7 +28,7 @@ fn every_key_is_read_or_named_at_the_start() {
         "server/app/src/metrics",
         "server/app/src/leader/autoscaler",
         "server/app/src/leader/replication.rs",
-        "server/app/src/leader/notifications.rs",
+        "server/app/src/leader/notifications",
         "server/app/src/access/identities",
         "server/app/src/access",
         "server/src/audit",

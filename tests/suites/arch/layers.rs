@@ -13,7 +13,7 @@ const LAYERS: [&str; 9] = ["clock", "options", "peers", "node", "task", "alloc",
 
 /// The modules of `server/app/src`, the lowest first.
 const SUBJECTS: &str = "parts requests operations servers keys access policies nodes volumes services backups machines \
-                        regions jobs attention metrics leader options tasks";
+                        regions ingress jobs attention metrics leader options tasks";
 
 /// The first name of every path that starts at the crate's root, in a file that is `depth` modules below it.
 /// A group or a glob counts as a name, because it could hide a layer.

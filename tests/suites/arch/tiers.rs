@@ -143,5 +143,7 @@ fn names(code: &str, caller: &Path, script: &Path) -> bool {
             format!("from .{module} import"),
         ]);
     }
-    mentions.iter().any(|mention| code.contains(mention))
+    let imports = code.lines().filter_map(|line| line.strip_prefix(&format!("from {folder_name} import ")));
+    imports.flat_map(|modules| modules.split(", ")).any(|imported| imported == module.to_string())
+        || mentions.iter().any(|mention| code.contains(mention))
 }

@@ -7,7 +7,7 @@ use crate::setups::job_file::{block, of_type, service, update};
 use crate::setups::site::Site;
 
 /// Waits until the leader has stored this kind for a job, and returns the reason.
-async fn listed(site: &Site, job: &str, kind: &str) -> String {
+pub(super) async fn listed(site: &Site, job: &str, kind: &str) -> String {
     eventually(&format!("{job} as {kind}"), || async {
         let list = site.get("/v1/operator/attention").await;
         let is_it = |item: &&Value| item["ID"] == job && item["Kind"] == kind && item["Since"].is_string();

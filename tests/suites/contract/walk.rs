@@ -85,6 +85,11 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("PUT /v1/search/fuzzy", json!({ "Context": "all", "Text": "walk" })),
         ("PUT /v1/operator/whatif", json!({ "Drain": "{node}" })),
         ("PUT /v1/operator/rebalance", json!({ "Moves": [] })),
+        ("PUT /v1/operator/notifications", json!({ "HeartbeatURL": "{agent}/v1/status/leader" })),
+        ("GET /v1/operator/notifications", none()),
+        ("GET /v1/ingress/hosts", none()),
+        ("PUT /v1/operator/notifications/test", none()),
+        ("DELETE /v1/operator/notifications", none()),
         ("PUT /v1/operator/autopilot/configuration", json!({ "CleanupDeadServers": true })),
         ("GET /v1/operator/autopilot/health", none()),
         ("GET /v1/operator/keyring/keys", none()),
@@ -130,8 +135,13 @@ pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
     let id = |key: &str| alloc[key].as_str().unwrap().to_owned();
     let server =
         read(agent, "/v1/operator/raft/configuration")["Servers"][0]["ID"].as_str().unwrap().to_owned();
-    let ids =
-        [("{alloc}", id("ID")), ("{eval}", id("EvalID")), ("{node}", id("NodeID")), ("{server}", server)];
+    let ids = [
+        ("{alloc}", id("ID")),
+        ("{eval}", id("EvalID")),
+        ("{node}", id("NodeID")),
+        ("{server}", server),
+        ("{agent}", agent.address()),
+    ];
     let filled = |text: &str| ids.iter().fold(text.to_owned(), |text, (name, id)| text.replace(name, id));
     let mut refused = Vec::new();
     for (path, awaited) in STREAMS {

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::sync::Arc;
 
-use raft::SnapshotArchive;
+use snapshot_file::SnapshotArchive;
 
 use super::harness::{Target, fuzz};
 

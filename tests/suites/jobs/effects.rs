@@ -124,6 +124,35 @@ async fn a_plan_does_not_name_a_job_that_the_token_may_not_read() {
 }
 
 #[tokio::test]
+async fn a_token_that_may_not_read_the_job_still_hears_that_a_release_drops_something() {
+    let site = Site::with_acls().await;
+    let parsed = async |job: JobFile| json!({ "Job": site.put("/v1/jobs/parse", json!({ "JobHCL": job.text() })).await });
+    // A stopped job counts as one that has run.
+    let mut stopped = parsed(service("web").with(uses("ledger"))).await;
+    stopped["Job"]["Stop"] = true.into();
+    site.put("/v1/jobs", stopped).await;
+    let rules = "namespace \"default\" { capabilities = [\"submit-job\"] }";
+    site.put("/v1/acl/policy/pipeline", json!({ "Name": "pipeline", "Rules": rules })).await;
+    let token = site.put("/v1/acl/token", json!({ "Type": "client", "Policies": ["pipeline"] })).await;
+    site.write("job.hcl", &service("web").text());
+    let line = format!("job run -detach -strict -token={} job.hcl", token["SecretID"].as_str().unwrap());
+    let (status, text) = site.command(&line).await;
+    assert!(status == 1 && text.contains("[drops-data]") && !text.contains("ledger"), "{text}");
+}
+
+#[tokio::test]
+async fn hints_name_the_fix_for_a_missing_bash_and_a_second_agent() {
+    let site = Site::start(1).await;
+    start(&site, "web", &service("web")).await;
+    let (status, text) = site.command("alloc exec -i=false -job web /missing/bash").await;
+    assert!(status != 0 && text.contains("if the task has no bash, try sh"), "{text}");
+
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    site.write("ports.hcl", &format!("ports {{ http = {} }}", taken.local_addr().unwrap().port()));
+    site.prints("agent -dev -config=ports.hcl", 1, "If \"drover agent-info\" answers, it is an agent").await;
+}
+
+#[tokio::test]
 async fn hints_say_what_the_cluster_has() {
     let site = Site::start(2).await;
     create_volume(&site, "data", "client1").await;
@@ -172,4 +201,25 @@ async fn a_beginners_mistake_gets_the_fix() {
         let (status, screen) = at_terminal(&site.cluster, line, "n").await;
         assert!(status == 1 && screen.contains(wanted) && !screen.contains(unwanted), "{line}: {screen}");
     }
+}
+
+#[tokio::test]
+async fn a_release_that_opens_a_restricted_path_needs_consent() {
+    let site = Site::start(1).await;
+    let web = |second_tag: &str| {
+        service("web").with(serves("web", 29_809, &format!(r#"https=a.test","{second_tag}"#)))
+    };
+    start(&site, "web", &web("https=a.test/admin password=logins/a allow=::1")).await;
+    for (second_tag, opens) in [
+        ("https=a.test/admin password=logins/b allow=::2", false),
+        ("https=a.test password=logins/a allow=::1", false),
+        ("https=a.test/admin password=logins/a", true),
+        ("https=a.test/admin", true),
+        ("other", true),
+    ] {
+        let text = plan(&site, &web(second_tag)).await;
+        assert_eq!(text.contains("[drops-restriction]"), opens, "{second_tag}: {text}");
+    }
+    site.prints("job run -strict -accept=drops-host,no-ingress job.hcl", 1, "add -accept=drops-restriction")
+        .await;
 }

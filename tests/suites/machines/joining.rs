@@ -179,3 +179,23 @@ fn a_lagging_server_forms_a_quorum_with_a_member_that_it_has_never_seen() {
     fleet.machines[2].start();
     eventually("m2 and m3 write", || fleet.attempt("var put -force caught-up k=v"));
 }
+
+#[test]
+fn a_context_learns_of_new_servers_while_it_is_used() {
+    let mut fleet = Fleet::of(&["server", "server"]);
+    let home = fleet.machines[0].path("user");
+    let with_context = |line: &str| {
+        let mut command = std::process::Command::new(tests::bin());
+        command.args(line.split(' ')).env_clear().env("XDG_CONFIG_HOME", &home);
+        crate::setups::servers::text_of(&command.output().unwrap())
+    };
+    tests::eventually::blocking::eventually("the other servers in the context", || {
+        let listed =
+            with_context("node status").and_then(|_| with_context("context list")).unwrap_or_default();
+        fleet.machines.iter().all(|machine| listed.contains(&machine.http()))
+    });
+    fleet.machines[0].agent.take().unwrap().kill().unwrap();
+    tests::eventually::blocking::eventually("a command without the first server", || {
+        with_context("node status")
+    });
+}

@@ -106,6 +106,22 @@ fn protected_data_is_not_abandoned() {
 }
 
 #[test]
+fn nothing_waits_for_a_machine_that_was_removed() {
+    let mut fleet = Fleet::of(&["node"]);
+    let likes = json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": "m1", "Weight": 100 });
+    let group = json!({ "Affinities": [likes], "Disconnect": { "Replace": false } });
+    assert_eq!(fleet.run_job("db", 1, &group)["node"], "m1");
+    fleet.machines[1].kill();
+    fleet.run("cluster remove -force m1");
+    eventually("a replacement", || {
+        fleet
+            .list("job allocs db")
+            .iter()
+            .any(|alloc| alloc["NodeName"] == "m0" && alloc["ClientStatus"] == "running")
+    });
+}
+
+#[test]
 fn the_first_server_goes_only_if_the_others_keep_a_quorum() {
     let mut fleet = Fleet::of(&["node"]);
     fails(fleet.attempt("cluster remove -force m0"), "the only server that votes");

@@ -130,6 +130,16 @@ fn a_failed_renewal_needs_attention_until_it_works() {
     for name in ["m1", "m2"] {
         fleet.await_attention(&format!("Machine {name} cannot renew its certificate: cannot use"), true);
     }
+    eventually("the page of the machines says so", || {
+        let page = fleet.attempt("operator api /ui/machines")?;
+        let [failing, in_use, short, pins] =
+            [">not renewed<", ">in use<", ">expires soon<", &fleet.machines[0].grant().ca_pin]
+                .map(|text| page.matches(text).count());
+        // A certificate of 45 seconds may count as one that expires soon, although it is renewed.
+        if [failing, in_use + short, pins] == [2, 1, 1] { Ok(()) } else { Err(page) }
+    });
+    let stranger = fleet.command("operator api /ui/machines").env_remove("NOMAD_TOKEN").output().unwrap();
+    assert!(!String::from_utf8_lossy(&stranger.stdout).contains(&fleet.machines[1].id()));
     files.iter().for_each(|file| fs::remove_dir(file).unwrap());
     fleet.await_attention("cannot renew", false);
 }
@@ -137,10 +147,12 @@ fn a_failed_renewal_needs_attention_until_it_works() {
 #[test]
 fn a_reload_adds_names_and_a_new_root_key_keeps_the_ca() {
     let fleet = Fleet::of(&[]);
-    let first_key =
-        fs::read_dir(fleet.machines[0].path("data/server/keystore")).unwrap().next().unwrap().unwrap().path();
+    let first_key = eventually("the servers have a root key", || {
+        let keys: Value = serde_json::from_str(&fleet.run("operator api /v1/operator/keyring/keys")).unwrap();
+        keys[0]["KeyID"].as_str().map(str::to_owned)
+    });
     fleet.run("operator root keyring rotate -full -now");
-    let remove = format!("operator root keyring remove {}", first_key.file_stem().unwrap().display());
+    let remove = format!("operator root keyring remove {first_key}");
     eventually("nothing needs the first root key", || fleet.attempt(&remove));
     let by_name = "cluster ca show -tls-server-name drover.example.com";
     super::fails(fleet.attempt(by_name), "drover.example.com");

@@ -1,4 +1,4 @@
-//! The routes that templates get, and what `setup ingress` prints and refuses. `tests/ingress` runs its jobs.
+//! The routes that templates get, and what `setup ingress` prints and refuses. `tests/ingress` runs its job.
 
 use serde_json::{Value, json};
 
@@ -57,12 +57,13 @@ fn each_host_leads_to_the_own_healthy_ports_of_one_job() {
             if text == expected { Ok(()) } else { Err(text) }
         });
     };
-    routes_become("shop.staging.test staging/shop 1, shop.test default/shop 1", 4);
+    // The two refusals in `staging` are not for a task of another namespace.
+    routes_become("shop.staging.test staging/shop 1, shop.test default/shop 1", 2);
     setup_keeps_the_hosts_in_use(&agent);
     run(&agent, "job stop -detach shop").ok();
-    routes_become("shop.staging.test staging/shop 1, shop.test default/copy 1", 3);
+    routes_become("shop.staging.test staging/shop 1, shop.test default/copy 1", 1);
     run(&agent, "job stop -detach copy").ok();
-    routes_become("shop.staging.test staging/shop 1, shop.test default/shop 0", 3);
+    routes_become("shop.staging.test staging/shop 1, shop.test default/shop 0", 1);
     agent.file("policy", r#"namespace "staging" { policy = "deny" }"#);
     run(&agent, "acl policy apply -namespace default -job reader deny policy").ok();
     routes_become("shop.test default/shop 0", 1);
@@ -100,18 +101,18 @@ fn setup_keeps_the_hosts_in_use(agent: &Agent) {
 fn validate_warns_of_a_tag_that_gets_no_route() {
     let mut agent = Agent::with_node(&["-dev"], "");
     let long = format!("{}test", "abcdefghi.".repeat(12));
-    let malformed = format!("Shop.test shop a..test -a.test *.a.test a.test/x a.test:443 10.0.0.1 {long}");
+    let malformed = format!("Shop.test shop a..test -a.test *.a.test a.test/%78 a.test:443 10.0.0.1 {long}");
     let warnings = |agent: &Agent| run(agent, "job validate job.json").ok().matches("gets no route").count();
     write_site(&agent, "a", "a.test", json!({ "Address": "127.0.0.2" }));
     assert_eq!(warnings(&agent), 1);
-    write_site(&agent, "a", &format!("a-1.test ${{meta.host}} {malformed}"), json!({}));
+    write_site(&agent, "a", &format!("a-1.test a.test/x ${{meta.host}} {malformed}"), json!({}));
     assert_eq!(warnings(&agent), 9);
     agent.end();
     assert_eq!(warnings(&agent), 9);
 }
 
 #[test]
-fn setup_prints_valid_jobs_and_says_what_is_missing() {
+fn setup_prints_a_valid_job_and_says_what_is_missing() {
     let agent = Agent::with_node(&["-dev"], r#"client { options { "driver.allowlist" = "raw_exec" } }"#);
     let directory = agent.address.replace("http:", "https:");
     let set_up =
@@ -135,11 +136,9 @@ fn setup_prints_valid_jobs_and_says_what_is_missing() {
     run(&agent, "var put -namespace ingress allow list=a").ok();
     for flags in ["-print -allow a", "-print -allow a -driver exec -trusted-proxy 10.0.0.0/8"] {
         let script = set_up(flags).ok();
-        for id in ["proxy", "acme"] {
-            let (_, rest) = script.split_once(&format!("ingress-{id}.nomad.hcl <<'FILE'\n")).unwrap();
-            agent.file("job.hcl", rest.split_once("\nFILE\n").unwrap().0);
-            assert_eq!(run(&agent, "job validate job.hcl").ok(), "Job validation successful\n");
-        }
+        let (_, rest) = script.split_once("ingress-proxy.nomad.hcl <<'FILE'\n").unwrap();
+        agent.file("job.hcl", rest.split_once("\nFILE\n").unwrap().0);
+        assert_eq!(run(&agent, "job validate job.hcl").ok(), "Job validation successful\n");
     }
     write_site(&agent, "other", "a.test", json!({}));
     run(&agent, "job run -detach -namespace ingress job.json").ok();
@@ -166,7 +165,7 @@ fn an_ingress_that_is_older_than_the_default_gets_a_warning_that_names_the_comma
         let warning = warning_with(&format!("-traefik={image}"), "no such option").expect(image);
         assert!(warning.contains(image) && warning.contains("`drover setup ingress`"), "{warning}");
     }
-    let warning = warning_with("-driver=exec", "maxheaderbytes").unwrap();
+    let warning = warning_with("-driver=exec", r#"port "challenge""#).unwrap();
     assert!(warning.contains("does not limit headers") && warning.contains("`drover setup ingress`"));
     run(&agent, "job stop -detach -namespace ingress ingress-proxy").ok();
     assert_eq!(outdated(&agent), None);
@@ -176,4 +175,35 @@ fn outdated(agent: &Agent) -> Option<String> {
     let list = agent.get("/v1/operator/attention?namespace=*");
     let warning = list["Warnings"].as_array()?.iter().find(|warning| warning["Kind"] == "outdated")?;
     warning["Reason"].as_str().map(str::to_owned)
+}
+
+#[test]
+fn a_tag_for_another_proxy_gets_a_warning_that_names_ours() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let group = r#""Services": [{"Name": "web", "Provider": "nomad", "Tags": ["traefik.enable=true"]}],"#;
+    agent.file("site.json", &job("site", "service", "exec sleep 600", group));
+    assert!(!run(&agent, "job validate site.json").ok().contains("traefik"));
+    run(&agent, "namespace apply ingress").ok();
+    run(&agent, "var put -namespace ingress allow list=default").ok();
+    let said = run(&agent, "job validate site.json").ok();
+    assert!(said.contains("traefik-tags") && said.contains("https="), "{said}");
+}
+
+#[test]
+fn a_misspelt_tag_and_a_missing_password_get_a_warning() {
+    let agent = Agent::with_node(&["-dev"], "");
+    run(&agent, "namespace apply ingress").ok();
+    run(&agent, "var put -namespace ingress allow list=default").ok();
+    for (tags, warning) in [
+        (json!(["https://a.test"]), r#"write its tag as "https=a.test""#),
+        (json!(["HTTPS = a.test"]), r#"write its tag as "https=a.test""#),
+        (json!(["https=a.test", "password=logins/staff"]), "no tags of their own"),
+        (json!([" https=a.test password=logins/staff"]), "without blanks"),
+        (json!(["https=a.test password=logins/staff"]), "logins/staff USER=PASSWORD"),
+    ] {
+        let group = format!(r#""Services": [{{"Name": "web", "Provider": "nomad", "Tags": {tags}}}],"#);
+        agent.file("site.json", &job("site", "service", "exec sleep 600", &group));
+        let said = run(&agent, "job validate site.json").ok();
+        assert!(said.contains(warning), "{tags}: {said}");
+    }
 }

@@ -59,6 +59,16 @@ fn a_frozen_proxy_fails_its_check_and_is_restarted() {
 }
 
 #[test]
+fn a_lost_instance_is_called_while_only_its_agent_is_away() {
+    case("agent_stays_away");
+}
+
+#[test]
+fn the_restart_of_a_proxy_fails_no_new_call() {
+    case("proxy_restarts");
+}
+
+#[test]
 fn a_proxy_follows_its_service_at_each_registration() {
     case("derived_proxy");
 }
@@ -71,6 +81,11 @@ fn a_registration_names_what_will_not_work() {
 #[test]
 fn no_team_becomes_the_allowed_caller_of_another() {
     case("held_names");
+}
+
+#[test]
+fn a_name_in_the_mesh_follows_its_use() {
+    case("names_change_hands");
 }
 
 #[test]

@@ -51,6 +51,9 @@ async fn a_killed_agent_finds_its_tasks_again() {
     let codes: Vec<&Value> = events.iter().map(|event| &event["Details"]["exit_code"]).collect();
     assert!(codes.contains(&&json!("7")), "the exit code of what ended meanwhile: {events:?}");
 
+    cluster.stop(1).await.unwrap();
+    assert!(cluster.log(1).contains("start it again before the machine shuts down"));
+    cluster.spawn(1).unwrap();
     cluster.delete(0, "/v1/job/long").await.unwrap();
     eventually("the end of the tasks", || async {
         let left = pids(&["/bin/sleep", &long]);

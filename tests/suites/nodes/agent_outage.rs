@@ -46,6 +46,13 @@ fn starts(cluster: &Cluster, file: &str) -> usize {
 async fn outlast_silence(cluster: &mut Cluster) {
     assert_eq!(cluster.add_client("").unwrap(), SILENT);
     cluster.await_ready_nodes(2).await.unwrap();
+    // Until the leader hears of a node that it knows, that node has the long timeout. A second session is such a sign.
+    let sessions = |cluster: &Cluster| cluster.log(0).matches("agent session opened").count();
+    eventually("the first session", async || sessions(cluster) >= 2).await;
+    let before = sessions(cluster);
+    cluster.stop(SILENT).await.unwrap();
+    cluster.spawn(SILENT).unwrap();
+    eventually("the second session", async || sessions(cluster) > before).await;
     process::send(cluster.pid(SILENT).unwrap(), Signal::Stop).unwrap();
     let nodes = eventually("the silent node is down", || async {
         let nodes = cluster.get(0, "/v1/nodes").await.unwrap();

@@ -35,6 +35,18 @@ async fn periodic_jobs_and_deployments_go_on_through_jumps_of_the_clock() {
 }
 
 #[tokio::test]
+async fn a_server_whose_clock_is_outvoted_uses_the_time_of_the_others_and_is_still_reported() {
+    let (cluster, hosts) = on_bad_hosts(3);
+    let leader = cluster.leader().await.unwrap();
+    hosts.clock(&leader.to_string(), 7_200).unwrap();
+    until(&cluster, "/v1/operator/attention", |found| found.to_string().contains("clock is off")).await;
+    cluster.put(leader, "/v1/jobs", &unplaceable("stamped")).await.unwrap();
+    let submitted_ns = cluster.get(leader, "/v1/job/stamped").await.unwrap()["SubmitTime"].as_i64().unwrap();
+    let hours_off = (submitted_ns - runtime::Clock::system().now_ns()) / 3_600_000_000_000;
+    assert_eq!(hours_off, 0);
+}
+
+#[tokio::test]
 async fn a_clock_that_is_set_right_while_no_agent_runs_ends_no_batch_work() {
     let (mut cluster, hosts) = on_bad_hosts(1);
     hosts.clock("node", -7_200).unwrap();

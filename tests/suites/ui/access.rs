@@ -197,7 +197,9 @@ impl Secured {
 
     fn audit_log_names_the_token(&self) {
         let log = std::fs::read_to_string(self.cluster.data_dir(0).join("audit/audit.log")).unwrap();
-        for request in ["/ui/activity", "/v1/job/shop?namespace", "/exec?tty", "follow=true"] {
+        for request in
+            ["/ui/activity", "/v1/job/shop?namespace", "/acknowledge/billing", "/exec?tty", "follow=true"]
+        {
             assert!(
                 log.lines().any(|line| line.contains(request) && line.contains("\"logger\"")),
                 "{request}"
@@ -236,6 +238,7 @@ impl Secured {
     async fn cannot_act(&self, visitor: &Visitor) {
         for (page, action) in [
             ("jobs/shop", "job-stop"),
+            ("jobs/billing", "job-acknowledge"),
             ("allocations/{alloc}", "alloc-restart"),
             ("clients/{node}", "node-ineligible"),
             ("variables/var/nomad/jobs/shop", "variable-delete"),
@@ -245,6 +248,7 @@ impl Secured {
             let refused = visitor.post(&self.path(page), &fields).await;
             assert!([403, 404].contains(&refused.status), "{action}: {refused:?}");
         }
+        assert!(!visitor.get("jobs/billing").await.text.contains("job-acknowledge"));
         let shell = [("allocation", &*self.path("{alloc}")), ("task", "main"), ("command", r#"["true"]"#)];
         assert!(visitor.socket("terminal", &shell).await.until("closed: ").await.starts_with("closed: "));
     }

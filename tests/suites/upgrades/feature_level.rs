@@ -73,6 +73,8 @@ async fn what_an_older_member_lacks_is_refused_until_it_is_upgraded() {
     refused(&cluster, "/v1/jobs", &job, sentence).await;
     let claims = json!({ "Name": "a", "RequiredExtraClaims": { "a": "b" } });
     refused(&cluster, "/v1/namespace/a", &claims, "needs feature level 5").await;
+    let heartbeat = json!({ "HeartbeatURL": cluster.address(0) + "/v1/status/leader" });
+    refused(&cluster, "/v1/operator/notifications", &heartbeat, "needs feature level 8").await;
     second.stop().await;
 
     cluster.spawn(2).unwrap();

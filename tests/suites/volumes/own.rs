@@ -261,3 +261,23 @@ async fn only_a_token_that_may_mount_a_directory_gives_it_to_a_job() {
     site.put("/v1/acl/policy/team", json!({ "Name": "team", "Rules": rules })).await;
     site.prints(&line, 0, "Registered host volume default/db/data").await;
 }
+
+#[test]
+fn a_task_that_is_denied_its_volume_gets_the_fix_as_a_hint() {
+    if !can("unshare --mount true") {
+        return;
+    }
+    let agent = Agent::with_node(&["-dev"], "");
+    agent.file(
+        "volume.hcl",
+        "type = \"host\"\nname = \"data\"\nparameters {\nuid = \"0\"\nmode = \"0700\"\n}",
+    );
+    agent.run(&["volume", "create", "volume.hcl"]).ok();
+    // With its usual capabilities, an `exec` task may write to any directory that it sees.
+    let task =
+        EXEC.replace("SCRIPT", "echo row >/data/rows").replace("config {", "config {\ncap_drop = [\"all\"]");
+    submit(&agent, "db", USES, &task);
+    eventually("the hint", || {
+        agent.run(&["job", "explain", "db"]).text().contains("Give its directory to that user with chown")
+    });
+}

@@ -21,7 +21,7 @@ fn tenth(fleet: &Fleet, first: usize) -> impl Iterator<Item = usize> {
 }
 
 /// Drains a tenth of the nodes.
-pub(super) async fn drain(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Figure; 2]> {
+pub(super) async fn drain(fleet: &Fleet, work: &mut Work) -> anyhow::Result<Vec<Figure>> {
     let nodes: BTreeSet<NodeId> = tenth(fleet, 0).map(|number| fleet.swarm.node(number)).collect();
     let moves = Moves::from(fleet, &nodes);
     let leader = fleet.cluster.leader().await?;
@@ -34,11 +34,11 @@ pub(super) async fn drain(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Fig
     let what = format!("drain of {} nodes with {} allocations", nodes.len(), moves.wanted);
     let time = Figure::cost(what, start.elapsed().as_secs_f64(), "s")
         .beside(format!("{} living nodes marked down so far", fleet.cluster.nodes_marked_down()));
-    Ok([time, work.for_each(fleet, moves.wanted, "drained").await?])
+    Ok([vec![time], work.for_each(fleet, moves.wanted, "drained").await?].concat())
 }
 
 /// Silences another tenth of the nodes. The time counts from the first that is marked down.
-pub(super) async fn lose(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Figure; 2]> {
+pub(super) async fn lose(fleet: &Fleet, work: &mut Work) -> anyhow::Result<Vec<Figure>> {
     let nodes: BTreeSet<NodeId> = tenth(fleet, 1).map(|number| fleet.swarm.node(number)).collect();
     let (moves, down) = (Moves::from(fleet, &nodes), fleet.cluster.nodes_marked_down());
     tenth(fleet, 1).for_each(|number| fleet.swarm.set_silent(number, true));
@@ -48,7 +48,7 @@ pub(super) async fn lose(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Figu
     let what = format!("loss of {} nodes with {} allocations", nodes.len(), moves.wanted);
     let time = Figure::cost(what, start.elapsed().as_secs_f64(), "s")
         .beside(format!("{} nodes marked down", fleet.cluster.nodes_marked_down() - down));
-    Ok([time, work.for_each(fleet, moves.wanted, "lost").await?])
+    Ok([vec![time], work.for_each(fleet, moves.wanted, "lost").await?].concat())
 }
 
 /// Counts the allocations that start from now on.

@@ -5,12 +5,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 
+use crate::cpu_time::cpu_of;
 use crate::report::{Figure, short};
-use crate::swarm::fleet::{Fleet, cpu_of};
+use crate::swarm::fleet::Fleet;
 
 /// The servers are at rest when they have written nothing for this long. The tables' writer may wait for 10 s.
 const REST: Duration = Duration::from_secs(11);
-const COUNTS: [&str; 5] = ["commands", "evaluations", "rows", "bytes written", "sets sent to nodes"];
+/// What is counted, with its unit.
+const COUNTS: [(&str, &str); 5] = [
+    ("commands in the log", "commands"),
+    ("evaluations", "evaluations"),
+    ("rows that the leader writes", "rows"),
+    ("data that the leader writes", "kB"),
+    ("lists of allocations that are sent to nodes", "lists"),
+];
 
 /// The totals at the beginning of a step. Lists of servers begin with the leader.
 pub(super) struct Work {
@@ -38,7 +46,12 @@ impl Work {
     }
 
     /// What the step has caused for each of `allocs` allocations that were `how`, such as placed. The next step then begins.
-    pub(super) async fn for_each(&mut self, fleet: &Fleet, allocs: u64, how: &str) -> anyhow::Result<Figure> {
+    pub(super) async fn for_each(
+        &mut self,
+        fleet: &Fleet,
+        allocs: u64,
+        how: &str,
+    ) -> anyhow::Result<Vec<Figure>> {
         let ((used, at_rest), allocs) = (Used::at_last_write(fleet, self.leader).await, allocs as f64);
         ensure!(fleet.cluster.leader().await? == self.leader, "another server has become the leader");
         let elapsed = (used.time - self.used.time).as_secs_f64();
@@ -49,14 +62,22 @@ impl Work {
         let before = std::mem::replace(&mut self.counts, counts(fleet, self.leader).await?);
         self.used = Used::now(fleet, self.leader);
 
-        let figure = Figure::cost(format!("the leader's CPU time for each {how} allocation"), times[0], "µs");
-        let followers = times[1..].iter().map(|time| format!("a follower {} µs", short(*time)));
-        let counts = COUNTS.iter().zip(self.counts).zip(before).map(|((name, after), before)| {
-            let each = (after - before) / allocs;
-            format!("{each:.0$} {name}", if each < 100.0 { 3 } else { 0 })
-        });
-        let afterwards = format!("then {} % of a core at rest", short(100.0 * at_rest[0]));
-        Ok(followers.chain(counts).fold(figure, Figure::beside).beside(afterwards))
+        let time = |whose: &str, time| {
+            Figure::cost(format!("{whose} CPU time for each {how} allocation"), time, "µs")
+        };
+        let afterwards = format!("afterwards it takes {} % of a core at rest", short(100.0 * at_rest[0]));
+        let mut figures = vec![time("the leader's", times[0]).beside(afterwards)];
+        figures.extend(times[1..].iter().copied().reduce(f64::max).map(|most| time("a follower's", most)));
+        figures.extend(COUNTS.into_iter().zip(self.counts).zip(before).map(
+            |(((what, unit), after), before)| {
+                Figure::cost(
+                    format!("{what}, for 1,000 {how} allocations"),
+                    (after - before) * 1e3 / allocs,
+                    unit,
+                )
+            },
+        ));
+        Ok(figures)
     }
 }
 
@@ -101,7 +122,7 @@ async fn counts(fleet: &Fleet, leader: usize) -> anyhow::Result<[f64; 5]> {
         metric("Gauges", "nomad.state.index", "Value"),
         metric("Samples", "nomad.worker.invoke_scheduler", "Count"),
         metric("Counters", "nomad.raft.tables.rows_written", "Sum"),
-        Used::now(fleet, leader).written[0],
+        Used::now(fleet, leader).written[0] / 1e3,
         fleet.swarm.observations().counters.sets.load(Ordering::Relaxed) as f64,
     ])
 }

@@ -3,6 +3,7 @@
 mod checks;
 mod exec;
 mod fs;
+mod hold;
 mod logs;
 mod restart;
 mod signal;
@@ -23,6 +24,8 @@ pub(super) fn command() -> Command {
         status::command(),
         logs::command(),
         stop::command(),
+        hold::hold_command(),
+        hold::release_command(),
         restart::command(),
         signal::command(),
         exec::command(),

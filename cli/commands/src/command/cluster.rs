@@ -1,4 +1,4 @@
-//! The commands of the group `cluster` that only call the HTTP API. The binary adds `init` and `join`.
+//! `cluster`: found a secure cluster, and add and remove its machines.
 
 mod ca;
 mod machines;
@@ -8,8 +8,10 @@ mod token;
 use crate::console::Failure;
 use crate::definition::Command;
 
-pub fn commands() -> Vec<Command> {
-    vec![machines::command(), token::command(), remove::command(), ca::command()]
+/// `all` has the commands that set up this machine. The others only call the HTTP API.
+pub(super) fn command(mut all: Vec<Command>) -> Command {
+    all.extend([machines::command(), token::command(), remove::command(), ca::command()]);
+    Command::group("cluster", "Set up a secure cluster, and add and remove machines", all)
 }
 
 /// The nanoseconds of a flag's positive duration; `None` if the flag is not set.

@@ -13,6 +13,7 @@ mod inspect;
 mod logs;
 mod periodic;
 mod plan;
+mod proceed;
 mod promote;
 mod restart;
 mod revert;
@@ -54,6 +55,7 @@ pub(super) fn command() -> Command {
         wait::command(),
         restart::command(),
         acknowledge::command(),
+        proceed::command(),
         action::command(),
         logs::command(),
         periodic::command(),

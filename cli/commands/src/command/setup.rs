@@ -1,9 +1,10 @@
-//! `setup`: set up ingress, or make Consul or Vault accept the identities of tasks.
+//! `setup`: set up ingress or notifications, or make Consul or Vault accept the identities of tasks.
 //!
 //! The objects in Consul and Vault have the names that Nomad gives them.
 
 pub(super) mod consul;
 mod ingress;
+mod notifications;
 mod vault;
 
 use super::shared::spec;
@@ -41,8 +42,8 @@ struct Target {
 pub(super) fn command() -> Command {
     Command::group(
         "setup",
-        "Set up HTTPS ingress, or make Consul or Vault accept the identities of tasks",
-        vec![consul::command(), ingress::command(), vault::command()],
+        "Set up HTTPS ingress or notifications, or make Consul or Vault accept the identities of tasks",
+        vec![consul::command(), ingress::command(), notifications::command(), vault::command()],
     )
 }
 

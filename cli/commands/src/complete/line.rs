@@ -50,7 +50,7 @@ pub(super) fn read<'a>(root: &'a Command, line: &str) -> PartialWord<'a> {
     let found = args::resolve(root, words);
     match found.command.kind {
         Kind::Group if found.rest.is_empty() => return PartialWord::Command { group: found, last },
-        Kind::Group | Kind::Unsupported => return PartialWord::Nothing,
+        Kind::Group | Kind::Unsupported | Kind::NeedsLinux => return PartialWord::Nothing,
         Kind::Runnable(_) => {}
     }
     let (open, arguments) = scan(found.command, &found.rest);

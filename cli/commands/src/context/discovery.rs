@@ -63,10 +63,8 @@ impl Draft {
             Ok(cluster)
                 if self.context.has_ca && self.context.server_name == server_name(&cluster.region) =>
             {
+                self.context.replace_servers(urls_of(&cluster));
                 self.ca_pem = cluster.certificates;
-                self.context.replace_servers(
-                    cluster.servers.iter().map(|server| format!("https://{server}")).collect(),
-                );
                 Ok(())
             }
             // A proxy has a CA of its own, and a cluster with its own certificates publishes none.
@@ -109,6 +107,17 @@ pub(crate) fn urls(list: &str) -> Result<Vec<String>, ContextError> {
         (!is_token && url::Url::parse(&url).is_ok()).then_some(url).ok_or(ContextError::InvalidAddress)
     };
     list.split(',').map(|address| url(address.trim().trim_end_matches('/'))).collect()
+}
+
+/// The servers that a server names. `None` if none responds, or the connection does not verify that it is a server.
+pub(super) async fn named_servers(connection: Connection) -> Option<Vec<String>> {
+    let verified = Some(connection.tls.server_name.clone()).filter(|_| !connection.tls.ca_cert.is_empty())?;
+    let cluster = published(connection).await.ok()?;
+    Some(urls_of(&cluster)).filter(|urls| !urls.is_empty() && verified == server_name(&cluster.region))
+}
+
+fn urls_of(cluster: &ClusterCa) -> Vec<String> {
+    cluster.servers.iter().map(|server| format!("https://{server}")).collect()
 }
 
 async fn published(connection: Connection) -> Result<ClusterCa, HttpError> {

@@ -37,6 +37,11 @@ impl Store {
         if context.has_ca {
             self.write(&self.file(name, "pem")?, ca_pem)?;
         }
+        self.update(name, context)
+    }
+
+    /// Leaves the CA as it is.
+    pub(super) fn update(&self, name: &str, context: &Context) -> Result<(), ContextError> {
         self.write(&self.file(name, "json")?, &format!("{:#}\n", serde_json::json!(context)))
     }
 

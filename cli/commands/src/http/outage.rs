@@ -1,9 +1,7 @@
 //! How a command that watches something waits for servers that are away, as during a restart or an election.
-//! Any command also waits a little for an agent that is busy.
 
 use std::time::Duration;
 
-use http::{Method, Response, StatusCode};
 use tokio::time::{Instant, sleep};
 
 use super::HttpError;
@@ -41,32 +39,5 @@ impl Outage {
         }
         sleep(PAUSE).await;
         Ok(())
-    }
-}
-
-/// How long one request has waited for an agent that responds with 429.
-#[derive(Default)]
-pub(super) struct BusyAgent {
-    waited: Duration,
-}
-
-impl BusyAgent {
-    const LIMIT: Duration = Duration::from_secs(15);
-
-    /// `None` unless the response asks for another attempt of a read. It tells the user of the first pause.
-    pub(super) fn pause_after<B>(&mut self, method: &Method, response: &Response<B>) -> Option<Duration> {
-        if method != Method::GET || response.status() != StatusCode::TOO_MANY_REQUESTS {
-            return None;
-        }
-        let pause = transport::outbound::retry_after(response.headers())?.max(Duration::from_secs(1));
-        if self.waited.saturating_add(pause) > BusyAgent::LIMIT {
-            return None;
-        }
-        if self.waited.is_zero() {
-            Console::plain()
-                .error(format!("The agent is busy; trying again for up to {:?}", BusyAgent::LIMIT));
-        }
-        self.waited += pause;
-        Some(pause)
     }
 }

@@ -1,7 +1,7 @@
 //! Builds a request with the caller's credentials and sends it to the first agent that takes it.
 
 use super::agents::{Agent, ConnectErrors};
-use super::{ApiClient, Call, HttpError};
+use super::{ApiClient, Call, HttpError, busy};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -24,6 +24,17 @@ impl ApiClient {
         url_at: impl Fn(&Agent) -> String,
         headers: HeaderMap,
         body: Bytes,
+    ) -> Result<(Response, Call), HttpError> {
+        let attempt = || self.ask_once(&method, &url_at, &headers, &body);
+        busy::retry(attempt, |(response, _)| busy::asked_pause(response)).await
+    }
+
+    async fn ask_once(
+        &self,
+        method: &Method,
+        url_at: &impl Fn(&Agent) -> String,
+        headers: &HeaderMap,
+        body: &Bytes,
     ) -> Result<(Response, Call), HttpError> {
         let mut unreached = ConnectErrors::default();
         let mut refusal = None;
@@ -51,6 +62,11 @@ impl ApiClient {
                     return Ok((response, call));
                 }
                 Err(error) if error.is_connect() => unreached.add(call.unsent(&error)),
+                Err(error) if method != Method::GET && has_lost_its_response(&error) => {
+                    let cause = runtime::cause::innermost(&error);
+                    return Err(call
+                        .failed(format!("{cause}; the outcome is unknown, so the write may have happened")));
+                }
                 Err(error) => return Err(call.unsent(&error)),
             }
         }
@@ -100,6 +116,11 @@ impl ApiClient {
 fn was_not_carried_out(response: &Response) -> bool {
     let code = ErrorCode::of(response.headers().get(ErrorCode::HEADER), "");
     response.status().is_server_error() && code.another_server_may_help()
+}
+
+fn has_lost_its_response(error: &ClientError) -> bool {
+    let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<hyper::Error>());
+    cause.is_some_and(hyper::Error::is_incomplete_message)
 }
 
 /// Headers and bodies hold tokens and secrets, so a request goes only to the server that the user has named. That server

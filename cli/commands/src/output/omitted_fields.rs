@@ -13,7 +13,8 @@ struct Kind {
     fields: fn() -> Value,
 }
 
-const KINDS: [Kind; 6] = [
+const KINDS: [Kind; 7] = [
+    Kind { marks: &["Checks", "PortLabel", "Provider"], fields: || json!({ "CheckRestart": null }) },
     Kind { marks: &["TaskGroups", "Priority", "Type"], fields: job },
     Kind { marks: &["MaxFiles", "MaxFileSizeMB"], fields: || json!({ "Enabled": null }) },
     Kind { marks: &["AllocModifyIndex", "AllocatedResources"], fields: alloc },

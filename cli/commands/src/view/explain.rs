@@ -22,6 +22,7 @@ pub fn job(job: &JobExplanation, verbose: bool) -> String {
     let waits = attention
         .map(super::attention::paragraph)
         .into_iter()
+        .chain(super::hosts::troubles(job))
         .chain(Some(lines(&waits)).filter(|text| !text.is_empty()));
     // The groups and the waits tell of the present version's failure.
     let earlier = job.failed_deployment.iter().filter(|failed| failed.job_version != job.version);

@@ -5,6 +5,7 @@ use super::flags::MachineFlags;
 use super::setup::{Outcome, Setup};
 use super::text::Place;
 use super::{checks, network};
+use commands::command::needs_linux::CLUSTER_INIT;
 use commands::console::{Console, Failure, environment};
 use commands::context::{Context, Store, server_name};
 use commands::definition::{Arity, Command};
@@ -33,7 +34,7 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("init", "Make this machine the first server and node of a new cluster", run)
+    Command::new(CLUSTER_INIT.name, CLUSTER_INIT.about, run)
         .note("The command writes a configuration with TLS, ACLs and backups, and starts the agent's systemd unit.")
         .note("It prints the commands for two more machines and for your workstation. It is safe to repeat.")
         .example("-advertise 10.0.0.1")

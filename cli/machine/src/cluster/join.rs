@@ -5,6 +5,7 @@ use super::flags::MachineFlags;
 use super::setup::Setup;
 use super::text::Place;
 use super::{checks, firewall, network};
+use commands::command::needs_linux::CLUSTER_JOIN;
 use commands::console::{Console, Failure};
 use commands::definition::{Arity, Command};
 use commands::flags;
@@ -27,7 +28,7 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("join", "Add this machine to a cluster", run)
+    Command::new(CLUSTER_JOIN.name, CLUSTER_JOIN.about, run)
         .usage("[options] <address> [<token>]")
         .note("The address is a server's host, with its RPC port unless that is 4647.")
         .note("The token decides whether the machine becomes a node, a server or both; \"-\" reads it from standard input.")

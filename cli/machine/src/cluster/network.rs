@@ -2,11 +2,13 @@
 
 use super::error::SetupError;
 use commands::console::Console;
-use config::Config;
+use config::{Config, DeviceAddresses, FollowedAddress};
 use ipnet::IpNet;
 use model::node::addresses::OWN_DEVICE;
 use nix::net::if_::InterfaceFlags;
 use runtime::network::{default_device, is_local_device, is_private};
+use sorting::Inserted;
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
@@ -30,6 +32,14 @@ impl Addresses {
             None if nix::unistd::geteuid().is_root() => OWN_DEVICE.to_owned(),
             None => Ipv4Addr::LOCALHOST.to_string(),
         }
+    }
+
+    /// The value of `follow_addresses`. It lacks the address that the user has `given`, and one that shares its device
+    /// with others of its kind, as a floating address does.
+    pub(super) fn followed(&self, given: Option<IpAddr>, devices: &DeviceAddresses) -> BTreeSet<String> {
+        let chosen = [Some(self.agent), self.tasks, Some(self.public)].into_iter().flatten();
+        let chosen = chosen.filter(|ip| Some(*ip) != given && !ip.is_loopback());
+        chosen.filter_map(|ip| Some(FollowedAddress::find(ip, devices)?.to_string())).inserted()
     }
 }
 

@@ -4,6 +4,7 @@ use std::io::ErrorKind::{AddrInUse, NotFound};
 use std::net::TcpListener;
 use std::path::Path;
 
+use commands::command::needs_linux::CLUSTER_RESET;
 use commands::console::{Console, Failure};
 use commands::definition::{Arity, Command};
 use commands::flags;
@@ -25,7 +26,7 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("reset", "Stop this machine's agent and tasks, and set its key and state aside", run)
+    Command::new(CLUSTER_RESET.name, CLUSTER_RESET.about, run)
         .note("Use it after \"cluster remove\", or on a copy of another machine. It can then join as a new one.")
         .note("The command deletes no file, leaves host volumes and backups in place, and tells the cluster nothing.")
         .example("-yes")

@@ -67,16 +67,21 @@ fn values(flags: &MachineFlags, place: &Place, addresses: Addresses) -> Value {
     let data_dir: PathBuf = dir_or(flags.data_dir.as_deref(), "/var/lib/drover");
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
     let (reserved_mhz, reserved_mb) = reserved(place.role, cores, runtime::machine::own_memory() >> 20);
+    let (http, rpc) =
+        (flags.http_port.unwrap_or(usual.ports.http), flags.rpc_port.unwrap_or(usual.ports.rpc));
+    let serf = flags.serf_port.unwrap_or(usual.ports.serf);
     json!({
         "name": place.name.as_ref().or(flags.name.as_ref()).unwrap_or(&usual.node_name()),
         "region": place.region.as_ref().unwrap_or(&usual.region),
         "datacenter": flags.datacenter.as_ref().unwrap_or(&usual.datacenter),
         "data_dir": data_dir.to_string_lossy(),
         "address": agent,
+        "follow_addresses": addresses.followed(flags.advertise, &runtime::network::device_addresses()),
         "http_addresses": if agent.is_loopback() { agent.to_string() } else { format!("{agent} 127.0.0.1") },
-        "http_port": flags.http_port.unwrap_or(usual.ports.http),
-        "rpc_port": flags.rpc_port.unwrap_or(usual.ports.rpc),
-        "serf_port": flags.serf_port.unwrap_or(usual.ports.serf),
+        "http_port": http,
+        "rpc_port": rpc,
+        "serf_port": serf,
+        "agent_ports": format!("{http},{rpc},{serf}"),
         "dns_port": if place.role.is_node() { flags.dns_port.unwrap_or(DNS_PORT) } else { 0 },
         "additional_names": flags.additional_name,
         "servers": place.server.as_slice(),

@@ -30,6 +30,7 @@ pub(crate) struct Responder {
     pub(crate) drivers: Drivers,
     /// Whether `alloc exec` is allowed.
     pub(crate) remote_exec: bool,
+    pub(crate) supervisor_exe: std::path::PathBuf,
     pub(crate) stream_budget: Option<Arc<dyn crate::options::StreamBudget>>,
     /// Persists dynamic node metadata.
     pub(crate) store: Store,

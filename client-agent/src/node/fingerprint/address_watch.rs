@@ -1,4 +1,5 @@
-//! Gives a node the new addresses of its network device when it has lost one, as after a new DHCP lease.
+//! Gives a node the new addresses of its network device when it has lost one, as after a new DHCP lease, and
+//! reports its dead links.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -6,9 +7,11 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use model::Node;
+use model::condition::ConditionKind;
 use model::node::addresses::PUBLIC_IPV6_ATTRIBUTE;
 use tokio::sync::watch;
 
+use super::link_watch::LinkWatch;
 use super::network::{note_public_ipv6, public_ipv6, take_addresses, usable};
 use crate::node::live::LiveNode;
 use crate::options::Options;
@@ -18,6 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// `options` are those of the last reload.
 pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>) {
     let mut has_lost_one = false;
+    let mut link_watch = LinkWatch::default();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         // The start has logged why this fails.
@@ -25,6 +29,10 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
         let Ok(devices) = runtime::network::devices() else { continue };
         let devices: Vec<_> = devices.into_iter().collect();
         let known = live.now();
+        if let Ok(links) = runtime::network::links() {
+            let dead = link_watch.look(&options.borrow(), &known, &devices, &links);
+            live.set_faults(ConditionKind::LinkDown, dead);
+        }
         // A router may announce the IPv6 prefix only after the agent has started.
         if public_ipv6(&known.resources).as_ref() != known.attributes.get(PUBLIC_IPV6_ATTRIBUTE) {
             live.change(|node| note_public_ipv6(&mut node.attributes, &node.resources));

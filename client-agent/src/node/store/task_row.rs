@@ -36,9 +36,10 @@ pub(crate) struct TaskRow {
     pub(crate) halting: bool,
     /// The task is being stopped, or is not started, because of its schedule.
     pub(crate) paused: bool,
-    /// The restart under way may follow a change of the catalogue. If it withdrew the group's services, it would cause
-    /// the next one.
-    pub(crate) follows_catalogue: bool,
+    /// The restart under way leaves the group's services in the catalogue. One that follows a change of the catalogue
+    /// would otherwise cause the next, and that of a proxy is over before its callers would have heard of it.
+    #[serde(rename = "follows_catalogue")]
+    pub(crate) keeps_services: bool,
     /// The directory `secrets` may have been emptied since the task was furnished.
     pub(crate) secrets_lost: bool,
     pub(crate) rolling: RollingCounts,
@@ -55,7 +56,7 @@ pub(crate) struct RollingCounts {
     pub(crate) changes: u64,
     /// The task has not started since the last of them.
     pub(crate) owed: bool,
-    /// The value of [`TaskRow::follows_catalogue`] for the restart that is owed.
+    /// The value of [`TaskRow::keeps_services`] for the restart that is owed.
     pub(crate) follows_catalogue: bool,
     /// Starts for which a rolling template gave another text than before.
     pub(crate) changed_starts: u64,

@@ -118,8 +118,11 @@ impl Part {
                 let by_service: BTreeMap<String, Vec<Listed>> = serde_json::from_str(&reply.json).ok()?;
                 let local =
                     by_service.get(&settings.service)?.iter().filter(|intention| intention.is_local());
-                let callers =
+                let mut callers =
                     Callers::of(&settings.service, local.clone().map(Listed::rule), reply.allows_unmatched);
+                for (source, owner) in local.clone().filter_map(Listed::allowed_owner) {
+                    callers.owners.entry(source.to_owned()).or_insert_with(|| owner.to_owned());
+                }
                 for rule in local
                     .filter(|intention| intention.has_http_rules() && callers != settings.callers)
                     .map(Listed::rule)

@@ -20,6 +20,7 @@ use crate::task::context::TaskContext;
 
 /// In `alloc/tmp`.
 pub(crate) const SOCKET: &str = "consul_http.sock";
+const SOCKET_PATH_MAX: usize = 107;
 const CONNECTIONS_MAX: usize = 64;
 const BODY_BYTES: usize = 512 << 10;
 
@@ -33,6 +34,17 @@ pub(super) fn as_service(context: &TaskContext, alloc: AllocId, service: &str) -
         alloc,
         service: service.to_owned(),
     }
+}
+
+/// Why a task that sees the machine's own paths cannot open the socket, if it cannot.
+pub(crate) fn why_out_of_reach(dirs: &workdir::TaskDirs) -> Option<String> {
+    let excess = dirs.shared.join("tmp").join(SOCKET).as_os_str().len().saturating_sub(SOCKET_PATH_MAX);
+    (excess > 0).then(|| {
+        format!(
+            "The path in CONSUL_HTTP_ADDR is {excess} characters too long for a socket. Use the driver exec, give the \
+             node a shorter data_dir, or open ../alloc/tmp/{SOCKET} from the task's directory"
+        )
+    })
 }
 
 /// Serves until the handle is dropped.
@@ -108,5 +120,19 @@ impl Way {
             hyper::client::conn::http1::handshake(TokioIo::new(self.agent.connect().await?)).await?;
         runtime::task::spawn(connection);
         Ok(sender.send_request(request.header("x-nomad-token", token).body(body)?).await?.map(Either::Right))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_task_is_told_exactly_if_the_kernel_refuses_the_path() {
+        for length in 60..100 {
+            let dirs = AllocDir::at(format!("/{}", "a".repeat(length)).into()).task("t");
+            let address = std::os::unix::net::SocketAddr::from_pathname(dirs.shared.join("tmp").join(SOCKET));
+            assert_eq!(why_out_of_reach(&dirs).is_some(), address.is_err(), "{length}");
+        }
     }
 }

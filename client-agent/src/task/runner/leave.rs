@@ -9,6 +9,9 @@ use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::event;
 
+/// How long the open connections of a proxy get when it restarts alone. Its callers wait two seconds for the next one.
+const PROXY_RESTART_MS: u64 = 500;
+
 impl TaskRunner {
     /// Stores and reports the decision to kill, restart or pause the task.
     pub(super) async fn leave(&mut self, has_delay: bool) -> Result<(), RunnerCancelled> {
@@ -37,7 +40,10 @@ impl TaskRunner {
 
     pub(super) async fn send_kill_signal(&self, handle: &dyn TaskHandle) {
         let signal = parse_signal(&self.task().kill_signal).map(|signal| signal as i32);
-        let timeout_ms = u64::try_from(self.kill_timeout_ns() / 1_000_000).unwrap_or(0);
+        let mut timeout_ms = u64::try_from(self.kill_timeout_ns() / 1_000_000).unwrap_or(0);
+        if self.role.proxy && self.row.departure().is_some_and(|departure| !departure.withdraws_group) {
+            timeout_ms = timeout_ms.min(PROXY_RESTART_MS);
+        }
         if let Err(error) = handle.stop(signal, timeout_ms).await {
             log!(error, self, %error, "cannot stop the task");
         }

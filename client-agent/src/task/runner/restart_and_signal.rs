@@ -16,14 +16,14 @@ impl TaskRunner {
     pub(super) async fn end_for_restart(
         &mut self,
         why: &str,
-        follows_catalogue: bool,
+        keeps_services: bool,
     ) -> Result<(), RunnerCancelled> {
         self.row.state.push(event::restart_signaled(now_ns(), why));
         // A second request must not prolong the delay.
         if std::mem::replace(&mut self.row.restarting, true) || self.row.paused {
             return self.save().await;
         }
-        self.row.follows_catalogue = follows_catalogue;
+        self.row.keeps_services = keeps_services;
         self.leave(true).await
     }
 

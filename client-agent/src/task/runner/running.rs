@@ -13,7 +13,8 @@ use crate::task::config::TaskSite;
 use crate::task::lifecycle::{KillReason, Standing};
 use crate::task::mesh::{Feed, pulse, upstreams};
 use crate::task::vault_token::Token;
-use crate::task::{consul_token, event, identities, schedule, short_names, template_changes};
+use crate::task::warnings::Warnings;
+use crate::task::{consul_token, event, identities, ingress, schedule, short_names, template_changes};
 
 impl TaskRunner {
     pub(super) async fn running(&mut self) -> Result<(), RunnerCancelled> {
@@ -28,9 +29,11 @@ impl TaskRunner {
         if let Err(error) = self.serve_api_port() {
             log!(warn, self, %error, "cannot open the task's API port");
         }
-        let (_feeding, mut calls) = (self.feed_proxy(&site), upstreams::follow(&site));
+        let (warnings, mut warned) = Warnings::channel();
+        let (_feeding, mut calls) = (self.feed_proxy(&site, warnings.clone()), upstreams::follow(&site));
         let mut frozen = pulse::until_frozen(&site);
-        let _discovery = (self.follow_short_names(), self.claim_address(&site.network.ip));
+        let _discovery = (self.follow_short_names(warnings), self.claim_address(&site.network.ip));
+        let _keeping = ingress::keep(&self.context, &site, handle.pid());
         let _noting = self.note_host_volumes();
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
         let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
@@ -63,6 +66,7 @@ impl TaskRunner {
                 Some(event) = calls.next(), if stays => if upstreams::is_news(&event, &self.row.state) {
                     self.note(event).await?;
                 },
+                Some(warning) = warned.recv(), if stays => self.note(event::warning(now_ns(), warning)).await?,
                 () = &mut frozen, if stays => self.restart_frozen().await?,
                 health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
@@ -98,22 +102,22 @@ impl TaskRunner {
     /// The job is not at fault, so this uses none of its restart attempts.
     async fn restart_frozen(&mut self) -> Result<(), RunnerCancelled> {
         self.row.restart_asked = true;
-        self.end_for_restart("The proxy is frozen", false).await
+        self.end_for_restart("The proxy is frozen", true).await
     }
 
-    fn feed_proxy(&self, site: &TaskSite) -> Option<AbortOnDropHandle<()>> {
+    fn feed_proxy(&self, site: &TaskSite, warnings: Warnings) -> Option<AbortOnDropHandle<()>> {
         // The task's preparation has reported settings that cannot be used.
         let feed = site.task.proxy_for().and_then(|_| Feed::new(&self.context, site).ok())?;
-        Some(runtime::task::spawn_owned("mesh-feed", feed.follow()))
+        Some(runtime::task::spawn_owned("mesh-feed", feed.follow(warnings)))
     }
 
     /// A task that has started with short names keeps them current, also after the key is turned off.
-    fn follow_short_names(&self) -> Option<AbortOnDropHandle<()>> {
+    fn follow_short_names(&self, warnings: Warnings) -> Option<AbortOnDropHandle<()>> {
         let driver = short_names::last(&self.dirs).and_then(|_| self.driver())?;
         let (context, config) = (Arc::clone(&self.context), self.config(driver.as_ref()));
         Some(runtime::task::spawn_owned(
             "short-names",
-            short_names::follow(context, driver, config, self.alloc.clone()),
+            short_names::follow(context, driver, config, self.alloc.clone(), warnings),
         ))
     }
 
@@ -168,7 +172,7 @@ impl TaskRunner {
             Control::Restart { why, failure, in_order, .. } => {
                 self.row.restart_asked = !failure;
                 self.row.restart_anew |= in_order;
-                self.end_for_restart(&why, false).await
+                self.end_for_restart(&why, self.role.proxy && !self.row.restart_anew).await
             }
         }
     }

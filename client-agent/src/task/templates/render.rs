@@ -116,7 +116,7 @@ pub(super) fn render(
         data: data.digest(&outcome.queries, &outcome.remotes),
         text: Sha256::digest(&bytes).into(),
     };
-    let last = last.filter(|_| tree.find(&place).is_ok());
+    let last = last.filter(|last| has_file(&tree, &place, Some(last)));
     if again && last.is_some_and(|last| last.data == digests.data) {
         return Ok(outcome);
     }
@@ -135,6 +135,12 @@ pub(super) fn render(
         })?;
     }
     Ok(Outcome { changed, digests: Some(digests), ..outcome })
+}
+
+/// True if a template's file is there. A power cut can leave it empty although its `last` digests have reached the disk.
+pub(super) fn has_file(tree: &Dir, place: &std::path::Path, last: Option<&Digests>) -> bool {
+    let had_text = || last.is_some_and(|last| last.text != <[u8; 32]>::from(Sha256::digest([])));
+    tree.find(place).is_ok_and(|file| file.metadata().len() > 0 || !had_text())
 }
 
 /// A template failure, with the message for the task event.

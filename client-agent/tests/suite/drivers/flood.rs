@@ -64,3 +64,20 @@ async fn floods_of_output_keep_their_limits() {
         keep_limits(DOCKER).await;
     }
 }
+
+/// Podman's log file of 100 kB is full every second, and the agent reads it later than that.
+pub(super) async fn no_line_is_lost_when_podman_replaces_its_file(kit: TestDriver) {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let _agent = home.process(&server);
+    let mut task =
+        kit.task("sleep 2; for tens in $(seq 100 159); do seq ${tens}000 ${tens}199; sleep 0.1; done");
+    task.config.insert("logging".into(), serde_json::json!({"options": {"max-size": "100k"}}));
+    let alloc = kit.place(&server, "counter", task).await;
+    server.until(alloc, ClientStatus::Complete).await;
+    let printed = (100..160).flat_map(|tens| (0..200).map(move |number| (tens * 1000 + number).to_string()));
+    let (printed, logged) = (Vec::from_iter(printed), output(&home, alloc, "stdout"));
+    let first_wrong = logged.lines().zip(&printed).find(|(logged, printed)| logged != printed);
+    assert_eq!((first_wrong, logged.lines().count()), (None, printed.len()));
+    server.change(|inner| inner.allocs.clear());
+    Remains::of(&home, &[alloc]).until_none().await;
+}

@@ -43,6 +43,7 @@ async fn podman_conforms() {
         lives(PODMAN).await;
         survives(PODMAN).await;
         flood::keep_limits(PODMAN).await;
+        flood::no_line_is_lost_when_podman_replaces_its_file(PODMAN).await;
         super::second_start::of_a_container(PODMAN).await;
     }
 }

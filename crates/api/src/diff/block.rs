@@ -230,8 +230,11 @@ static UI: Block = Block {
     ..EMPTY
 };
 static LINK: Block = Block { fields: &[("Label", "Label"), ("URL", "Url")], ..EMPTY };
-static RESTART: Block =
-    Block { fields: same!["Attempts", "Delay", "Interval", "Mode", "RenderTemplates"], ..EMPTY };
+static RESTART: Block = Block {
+    fields: same!["Attempts", "Delay", "Interval", "Mode", "RenderTemplates"],
+    optional: &["CleanExitIsNormal"],
+    ..EMPTY
+};
 static RESCHEDULE: Block = Block {
     fields: same!["Attempts", "Delay", "DelayFunction", "Interval", "MaxDelay", "Unlimited"],
     ..EMPTY

@@ -12,7 +12,8 @@ shape! {
     Update as "UpdateStrategy" {
         /// If true, the deployment is promoted as soon as all canaries are healthy. It needs `Canary` above 0.
         "AutoPromote" auto_promote: Option<bool>,
-        /// If true, a failed deployment returns the job to its last stable version.
+        /// If true, a failed deployment returns the job to its last stable version. The first unhealthy allocation then
+        /// fails it if nothing of the group serves.
         "AutoRevert" auto_revert: Option<bool>,
         /// How many allocations of the new version start beside the old ones. The update goes on when they are
         /// promoted.
@@ -50,6 +51,9 @@ shape! {
     Restart as "RestartPolicy" {
         /// How many restarts are allowed in one `Interval`.
         "Attempts" attempts: Option<i64>,
+        /// If true, a task of a service or a sidecar that exits with 0 starts again after a second, and that counts as no
+        /// restart. Nomad does not have this.
+        "CleanExitIsNormal" clean_exit_is_normal: Option<bool> = empty,
         /// How long the node waits before a restart.
         "Delay" delay: Option<Ns>,
         /// The period in which `Attempts` are counted.
@@ -183,6 +187,7 @@ impl Restart {
             delay_ns: self.delay.map_or(default.delay_ns, |ns| ns.0),
             mode: self.mode.map_or(default.mode.clone(), |mode| RestartMode::from(&*mode)),
             render_templates: self.render_templates.unwrap_or(default.render_templates),
+            clean_exit_is_normal: self.clean_exit_is_normal.unwrap_or(default.clean_exit_is_normal),
         }
     }
 }
@@ -195,6 +200,7 @@ impl From<&RestartPolicy> for Restart {
             delay: Some(Ns(policy.delay_ns)),
             mode: Some(policy.mode.as_str().to_owned()),
             render_templates: Some(policy.render_templates),
+            clean_exit_is_normal: policy.clean_exit_is_normal.then_some(true),
         }
     }
 }

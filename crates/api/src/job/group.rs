@@ -234,7 +234,7 @@ impl From<&model::TaskGroup> for TaskGroup {
             spreads: group.spreads.clone(),
             restart_policy: Some(Restart::from(&group.restart_policy)),
             reschedule_policy: group.reschedule_policy.as_ref().map(Reschedule::from),
-            tasks: Some(group.tasks.iter().map(Task::from).collect()),
+            tasks: Some(group.tasks.iter().map(|task| task_of(group, task)).collect()),
             ephemeral_disk: Some(Disk {
                 sticky: Some(disk.sticky),
                 size_mb: Some(disk.size_mb),
@@ -287,4 +287,14 @@ impl From<&PortAsk> for Port {
         let ignore_collision = ask.ignore_collision;
         Port { label: ask.label.clone(), value: ask.value, to: ask.to, host_network, ignore_collision }
     }
+}
+
+/// A key that Nomad lacks is left out while it is false, unless the task would then inherit the group's value.
+fn task_of(group: &model::TaskGroup, task: &model::Task) -> Task {
+    let mut shown = Task::from(task);
+    if let Some(restart) = shown.restart_policy.as_mut().filter(|_| group.restart_policy.clean_exit_is_normal)
+    {
+        restart.clean_exit_is_normal = Some(task.restart_policy.clean_exit_is_normal);
+    }
+    shown
 }

@@ -13,7 +13,13 @@ pub(super) fn explain(body: &[u8]) -> String {
     match scanner.value(0) {
         Err(Some(text)) => text,
         Err(None) => "unexpected EOF".to_owned(),
-        Ok(()) => error.to_string(),
+        Ok(()) => match str::from_utf8(body) {
+            Err(invalid) => format!("the text is not UTF-8 from byte {} on", invalid.valid_up_to() + 1),
+            Ok(_) if error.to_string().contains("hex escape") => {
+                format!("half of a surrogate pair at line {} column {}", error.line(), error.column())
+            }
+            Ok(_) => error.to_string(),
+        },
     }
 }
 

@@ -84,7 +84,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     (
         "namespace",
         Text,
-        "The namespace; without one it is `default`. In a list, `*` selects all that the token may read.",
+        "The namespace; without one it is `default`, unless the body of a write names one. In a list, `*` selects all that the token may read.",
     ),
     ("next_token", Text, "Where the page begins: the header `X-Nomad-NextToken` of the page before."),
     ("no_shutdown_delay", Boolean, "If true, the tasks stop without their shutdown delays."),

@@ -86,5 +86,5 @@ fn the_last_of_equal_keys_counts_and_stray_bytes_after_the_value_do_not() {
     let sample: Sample = from_slice(body).unwrap();
     assert_eq!((sample.name.as_str(), sample.count), ("c\n", Some(1)));
     let error = from_slice::<Sample>(b"{\"Name\":\"\xff\"}").unwrap_err().to_string();
-    assert!(error.starts_with("invalid unicode code point"), "{error}");
+    assert!(error.starts_with("the text is not UTF-8 from byte 10 on"), "{error}");
 }

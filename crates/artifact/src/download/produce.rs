@@ -4,16 +4,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::{Assignment, Form, Product, subfolder};
+use crate::error::Refusal;
 use crate::hidden::Hidden;
 use crate::request::{Mode, Request};
 use crate::source::{self, Kind, Source};
 use crate::unpack::{Budget, Packing, decompress, unpack};
-use crate::{FetchError, Isolation, checksum, copy, gcs, git, http, s3, staging};
+use crate::{FetchError, Isolation, checksum, copy, gcs, git, http, s3};
 
 /// The result of a download, in the workspace.
 pub(crate) enum Fetched {
-    /// HTTP cannot list a directory. As in Nomad, that is no error.
-    Nothing,
     File(PathBuf),
     Tree(PathBuf),
 }
@@ -22,11 +21,6 @@ pub(super) fn produce(assignment: &Assignment, hidden: &Hidden) -> Result<Produc
     let request = &Request { scratch: assignment.site.seen().to_owned(), ..assignment.order.request.clone() };
     let source = &source::read(&request.source, &request.options, request.mode)?;
     let (path, form) = match download(request, source, &assignment.order.isolation, hidden)? {
-        Fetched::Nothing => {
-            let empty = request.scratch.join("tree");
-            staging::make_dir(&empty)?;
-            (empty, Form::Tree)
-        }
         Fetched::Tree(tree) => from_tree(&tree, source)?,
         Fetched::File(file) => {
             checksum::check(&file, source, request)?;
@@ -49,10 +43,7 @@ fn download(
 ) -> Result<Fetched, FetchError> {
     match source.kind {
         Kind::Http if request.mode == Mode::Dir && source.packing()?.is_none() => {
-            if !source.option("checksum").is_empty() {
-                return Err(FetchError::new("checksum cannot be specified for directory download"));
-            }
-            Ok(Fetched::Nothing)
+            Err(Refusal::DirectoryOverHttp.into())
         }
         Kind::Http => http::download(request, source),
         Kind::Git => git::clone(request, source),

@@ -27,12 +27,12 @@ fn options_that_are_not_drovers_reach_the_server() {
 }
 
 #[test]
-fn a_checksum_that_nothing_could_be_checked_against_is_refused() {
+fn a_directory_is_refused() {
     let node = Node::new();
     let server = Server::start(|_| ok("content"));
-    let mut order = node.order(format!("{}/a?checksum=md5:{}", server.url, "0".repeat(32)), "t/local");
+    let mut order = node.order(format!("{}/a", server.url), "t/local");
     order.request.mode = artifact::Mode::Dir;
-    crate::node::assert_fails(fetch(&order), "checksum cannot be specified for directory download");
+    crate::node::assert_fails(fetch(&order), "HTTP cannot list a directory");
 }
 
 #[test]

@@ -48,7 +48,7 @@ fn a_prefix_needs_no_slash() {
 fn an_empty_object_is_a_folder_if_others_are_below_it() {
     let bucket = Server::start(|target| match target.split_once("prefix=") {
         Some((_, "dir%2F")) => list(&["dir/sub", "dir/sub/deep/a"], ""),
-        Some((_, "unlisted%2F")) => ("403 Forbidden".to_owned(), Vec::new()),
+        Some((_, "unlisted%2F" | "unlisted.env%2F")) => ("403 Forbidden".to_owned(), Vec::new()),
         Some((_, "unknown%2F")) => ("503 Slow Down".to_owned(), Vec::new()),
         Some(_) => list(&[], ""),
         None => ok(if target.ends_with("/a") { "text" } else { "" }),
@@ -56,11 +56,12 @@ fn an_empty_object_is_a_folder_if_others_are_below_it() {
     let node = Node::new();
     let order = |key: &str| node.order(format!("s3::{}/b/{key}", bucket.url), "t/local");
     for (key, file, text) in
-        [("dir", "sub/deep/a", "text"), ("empty", "empty", ""), ("unlisted", "unlisted", "")]
+        [("dir", "sub/deep/a", "text"), ("empty", "empty", ""), ("unlisted.env", "unlisted.env", "")]
     {
         fetch(&order(key)).unwrap();
         assert_eq!(node.read(&format!("t/local/{file}")), text);
     }
+    assert_fails(fetch(&order("unlisted")), "may be a folder");
     assert_fails(fetch(&order("unknown")), "503");
     let mut as_file = order("dir");
     as_file.request.mode = artifact::Mode::File;

@@ -1,6 +1,7 @@
 //! An address that every machine has for itself is given only to the tasks of its own machine.
 
-use catalog::{Catalog, Encoder, Query, Routes, ShortNames};
+use catalog::routes::{Routes, Rules};
+use catalog::{Catalog, Encoder, Query, ShortNames};
 use model::node::NodeNetwork;
 use model::{AllocUpdate, ClientStatus, JobKey, Node, ServiceRegistration};
 use serde_json::{Value, json};
@@ -58,7 +59,10 @@ fn with_shop(home: Node, key: &JobKey, address: &str, written: &str) -> Cluster 
 }
 
 fn routes(cluster: &Cluster, caller: &Node) -> Value {
-    Routes::of(&cluster.state, caller, &"default".parse().unwrap(), &|_| true).to_json()
+    let allowed = "default".parse().unwrap();
+    let rules =
+        Rules { allowed: &allowed, limit: 10, sees_namespace: &|_| true, logins: &|_, _| Ok(Vec::new()) };
+    Routes::of(&cluster.state, &rules).for_template(&cluster.state, caller, &|_| true)
 }
 
 /// How many short names and entries of Consul's API a task on this node gets.

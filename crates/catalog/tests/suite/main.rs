@@ -3,3 +3,5 @@
 
 mod local_addresses;
 mod reads;
+mod routes;
+mod unattended;

@@ -80,7 +80,7 @@ fn a_blocking_query_waits_five_minutes_by_default_and_ten_at_most() {
 fn intention_check_and_the_proxy_agree() {
     let pairs = [("web", "db"), ("*", "db"), ("web", "*"), ("*", "*"), ("shop", "*"), ("web", "cache")];
     for choice in 0..3_usize.pow(6) {
-        let party = |name: &str| Party { name: name.into(), namespace: String::new() };
+        let party = |name: &str| Party { name: name.into(), ..Party::default() };
         let actions = (0..6).map(|digit| [None, Some(false), Some(true)][choice / 3_usize.pow(digit) % 3]);
         let put = pairs.iter().zip(actions.clone()).filter_map(|((source, destination), allows)| {
             Some(Intention {

@@ -57,7 +57,18 @@ impl Watch {
         self.count_time(signs, now.ticks_ns);
         let before = stored.map(Conditions::each).unwrap_or_default();
         let mut timers = Vec::new();
-        let mut each = self.lasting(signs, &before, now, &mut timers);
+        let mut each = self.lasting(signs, &before, now, &mut timers, None);
+        // A new version ends a failure at once, and an operator a maintenance. A gap that outlasts them must stay listed.
+        let listed = |kind| {
+            before.iter().find(|old| old.kind == kind && old.well_since_ns == 0 && !old.is_acknowledged)
+        };
+        if each.is_empty() && listed(ConditionKind::DeploymentFailed).is_some() {
+            each = self.lasting(signs, &before, now, &mut timers, Some(1));
+        }
+        if let Some(planned) = listed(ConditionKind::Maintenance).filter(|_| each.is_empty()) {
+            let open = signs.iter().find(|sign| sign.timer != Timer::Maintenance);
+            each.extend(open.map(|sign| Condition { reason: (sign.reason)(), ..planned.clone() }));
+        }
         for old in before {
             if each.iter().all(|new| new.kind != old.kind) {
                 each.extend(in_its_good_minute(old, now, &mut timers));
@@ -87,12 +98,15 @@ impl Watch {
     }
 
     /// A condition for each kind with a sign that has lasted. Adds to `timers` how long the other signs have left.
+    ///
+    /// `gap_patience_ns` replaces the patience of the signs of places.
     fn lasting(
         &self,
         signs: &[Sign<'_>],
         before: &[Condition],
         now: Now,
         timers: &mut Vec<i64>,
+        gap_patience_ns: Option<i64>,
     ) -> Vec<Condition> {
         let mut each: Vec<Condition> = Vec::new();
         for sign in signs {
@@ -103,8 +117,10 @@ impl Watch {
             // A stored condition has used up the usual patience, perhaps under another leader.
             let continues = old.is_some_and(|old| old.well_since_ns == 0 || sign.patience_ns <= PATIENCE_NS);
             let lasted_ns = self.spells[&sign.timer].lasted_ns;
-            if !continues && lasted_ns < sign.patience_ns {
-                timers.push(sign.patience_ns - lasted_ns);
+            let is_gap = matches!(sign.timer, Timer::Place(..));
+            let patience_ns = gap_patience_ns.filter(|_| is_gap).unwrap_or(sign.patience_ns);
+            if !continues && lasted_ns < patience_ns {
+                timers.push(patience_ns - lasted_ns);
                 continue;
             }
             let pause_ns =

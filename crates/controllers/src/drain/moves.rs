@@ -1,13 +1,13 @@
 //! The moves that an operator has asked for, and the end of surges.
 
+use std::sync::Arc;
+
 use model::injected_faults::{self, Bug};
 use model::job::MigrateStrategy;
 use model::resources::Assigned;
 use model::{AllocatedResources, Allocation, ClientStatus, Job};
+use scheduler::stops::{health_for_move, serves, stays};
 use state::{MoveSteps, State};
-
-use super::health::health;
-use super::stays;
 
 /// What the node of an asked move says to it.
 #[derive(PartialEq, Eq)]
@@ -20,7 +20,13 @@ pub(super) enum Target {
 }
 
 /// Adds the job's surges that may end, and the moves that are given up. `allocs` are all of the job's.
-pub(super) fn settle(state: &State, job: &Job, allocs: &[&Allocation], now_ns: i64, steps: &mut MoveSteps) {
+pub(super) fn settle(
+    state: &State,
+    job: &Job,
+    allocs: &[&Arc<Allocation>],
+    now_ns: i64,
+    steps: &mut MoveSteps,
+) {
     let bad_since = |alloc: &Allocation| {
         let leaves_gap = alloc.awaits_rescheduling() && alloc.next_allocation.is_nil();
         if leaves_gap { Some(alloc.modify_index) } else { alloc.went_wrong().then_some(alloc.create_index) }
@@ -49,12 +55,12 @@ fn has_taken_over(state: &State, job: &Job, new: &Allocation, now_ns: i64) -> bo
     let migrate = migrate.unwrap_or_else(MigrateStrategy::default_service);
     let in_contact = state.node(new.node_id).is_some_and(|node| !node.is_unreachable());
     // A deployment may have found it healthy by a shorter time than that of `migrate`.
-    let started_ns = new.task_states.values().map(|task| task.started_at_ns).max().unwrap_or(0);
+    let started_ns = new.task_states.values().map(model::TaskState::steady_since_ns).max().unwrap_or(0);
     let ran_enough =
         new.deployment_id.is_nil() || now_ns.saturating_sub(started_ns) >= migrate.min_healthy_time_ns;
     let is_healthy = || {
         injected_faults::is_active(Bug::SurgeEndsEarly)
-            || ran_enough && health(state, new, &migrate, now_ns) == Some(true)
+            || ran_enough && health_for_move(state, new, &migrate, now_ns) == Some(true) && serves(state, new)
     };
     stays(new) && new.client_status == ClientStatus::Running && in_contact && is_healthy()
 }

@@ -1,5 +1,5 @@
 //! Measures a row's age: the longer of the time since its timestamp and since this leader saw its modify index.
-//! The second covers timestamps that a wrong clock put into the future.
+//! The second covers timestamps that a wrong clock put into the future. A jump of this leader's clock ages no row.
 
 /// Indexes that are remembered; beyond that the older half is thinned out.
 const MARKS_MAX: usize = 2_048;
@@ -8,6 +8,8 @@ const MARKS_MAX: usize = 2_048;
 #[derive(Debug, Clone, Default)]
 pub struct Ages {
     pub(super) wall_ns: i64,
+    /// The wall time at monotonic time 0, as it was when this leader began.
+    origin_ns: Option<i64>,
     /// Index and monotonic ns, oldest first.
     marks: Vec<(u64, i64)>,
 }
@@ -15,7 +17,7 @@ pub struct Ages {
 impl Ages {
     /// Knows only the wall clock, ns since 1970.
     pub fn at(wall_ns: i64) -> Self {
-        Ages { wall_ns, marks: Vec::new() }
+        Ages { wall_ns, ..Ages::default() }
     }
 
     /// Notes the state's index and both clocks.
@@ -24,7 +26,8 @@ impl Ages {
             let (older, newer) = self.marks.split_at(MARKS_MAX / 2);
             self.marks = older.iter().step_by(2).chain(newer).copied().collect();
         }
-        self.wall_ns = wall_ns;
+        let origin_ns = *self.origin_ns.get_or_insert(wall_ns.saturating_sub(monotonic_ns));
+        self.wall_ns = wall_ns.min(origin_ns.saturating_add(monotonic_ns));
         self.marks.push((index, monotonic_ns));
     }
 

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use model::id::{DeploymentId, JobKey, NodeId, Seed};
 use model::node::{Eligibility, NodeEvent};
 use model::{Node, NodeStatus};
-use state::{Command, JobOperation, MoveSteps, Operation, State};
+use state::{Command, JobOperation, MoveSteps, Operation, Rule, State};
 
 use super::{Leader, Now};
 use crate::drain::Drains;
-use crate::evaluations;
 use crate::heartbeat::HeartbeatEffect;
+use crate::{evaluations, waiting_updates};
 
 /// The most allocations that one command migrates.
 const MOVES_MAX: usize = 4_096;
@@ -41,6 +41,7 @@ pub enum Topic {
     Drains,
     Moves,
     Launch(JobKey),
+    Resume(JobKey),
     Takeover,
     Conditions,
 }
@@ -96,18 +97,30 @@ impl Leader {
             }
             return;
         }
+        self.drainer.note_time(state, now);
         // A decision counts the allocations that are moving, so it has to see the last one.
         if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains(topic)) {
             let Drains { allocs, nodes, moves } = self.drainer.decide(state, now.wall_ns, MOVES_MAX);
+            let seen_index = state.has_rule(Rule::StopsShareOneBudget).then(|| state.index());
             if !allocs.is_empty() || !nodes.is_empty() {
-                let operation = Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.next_seed() };
+                let operation =
+                    Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.next_seed(), seen_index };
                 self.order(Topic::Drains, Command::Operate { operation });
             }
             if moves != MoveSteps::default() {
                 self.order(
                     Topic::Moves,
-                    Command::Operate { operation: Operation::AdvanceMoves { tenure, steps: moves } },
+                    Command::Operate {
+                        operation: Operation::AdvanceMoves { tenure, steps: moves, seen_index },
+                    },
                 );
+            }
+        }
+        for job in self.waiting_updates.tick(state, now) {
+            let topic = Topic::Resume(job.key());
+            if !self.under_way.contains(&topic) {
+                let evals = vec![waiting_updates::evaluation(state, job, self.next_seed())];
+                self.order(topic, Command::UpdateEvals { tenure, evals });
             }
         }
         self.periodic.follow_level(state, now.wall_ns);

@@ -12,3 +12,11 @@ fn a_row_with_a_time_in_the_future_grows_old_too() {
     assert!(!ages.reached(7_300, 6, 60));
     assert!(ages.reached(100, 10, 60));
 }
+
+#[test]
+fn a_jump_of_the_clock_ages_no_row() {
+    let mut ages = Ages::default();
+    ages.advance(5, 100, 0);
+    ages.advance(5, 7_310, 10);
+    assert!(ages.reached(90, 5, 20) && !ages.reached(90, 5, 21));
+}

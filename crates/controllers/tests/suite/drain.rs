@@ -1,10 +1,10 @@
 //! Drains of a small cluster, over real commands.
 
 use controllers::drain::{Drainer, Drains};
-use model::alloc::task_state::TaskState;
+use model::alloc::task_state::{TaskRunState, TaskState};
 use model::id::{AllocId, JobKey, NodeId};
 use model::job::MigrateStrategy;
-use model::node::{DrainStatus, Eligibility, NodeResources};
+use model::node::{DrainStatus, DriverInfo, Eligibility, NodeResources};
 use model::plan::PlannedStop;
 use model::{
     AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, FeatureLevel, Job, JobType, Node,
@@ -40,7 +40,10 @@ impl Leader {
 
     fn node(&mut self) -> NodeId {
         let resources = NodeResources { cpu_shares: 1000, memory_mb: 1000, ..NodeResources::default() };
-        self.cluster.add_node(Node { resources, ..Node::default() })
+        let drivers =
+            [("mock_driver".into(), DriverInfo { detected: true, healthy: true, ..DriverInfo::default() })]
+                .into();
+        self.cluster.add_node(Node { resources, drivers, ..Node::default() })
     }
 
     fn register(&mut self, id: &str, kind: JobType, count: i64, max_parallel: i64) {
@@ -78,7 +81,9 @@ impl Leader {
     }
 
     fn report(&mut self, id: AllocId, client_status: ClientStatus) {
-        let task = TaskState { started_at_ns: self.cluster.now_ns, ..TaskState::default() };
+        let state =
+            if client_status == ClientStatus::Running { TaskRunState::Running } else { TaskRunState::Dead };
+        let task = TaskState { state, started_at_ns: self.cluster.now_ns, ..TaskState::default() };
         let task_states = [("t".to_owned(), task)].into();
         let update = AllocUpdate { id, client_status, task_states, ..AllocUpdate::default() };
         self.cluster.update_alloc(update);
@@ -99,7 +104,7 @@ impl Leader {
         let counts = (allocs.len(), nodes.len());
         let seed = self.cluster.seed();
         self.apply(Command::Operate {
-            operation: Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed },
+            operation: Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed, seen_index: None },
         });
         counts
     }
@@ -111,6 +116,24 @@ impl Leader {
 
 fn within(seconds: i64) -> Option<DrainStrategy> {
     Some(DrainStrategy { deadline_ns: seconds * SECOND, ..DrainStrategy::default() })
+}
+
+#[test]
+fn a_jump_of_the_clock_does_not_bring_the_deadline() {
+    let mut leader = Leader::new();
+    let node = leader.node();
+    leader.register("work", JobType::Batch, 1, 0);
+    leader.place("work", &[node]);
+    leader.drain(node, within(60));
+    let mut ticks_ns = 0;
+    // The seconds that pass, those by which the clock jumps meanwhile, and the allocations that are then stopped.
+    for (passed, jumped, stopped) in [(0, 0, 0), (1, 7_200, 0), (58, 0, 0), (1, 0, 1)] {
+        ticks_ns += passed * SECOND;
+        leader.cluster.now_ns += (passed + jumped) * SECOND;
+        let now = controllers::leader::Now { ticks_ns, wall_ns: leader.cluster.now_ns };
+        leader.drainer.note_time(&leader.cluster.state, now);
+        assert_eq!(leader.advance(0).0, stopped, "after {ticks_ns} ns");
+    }
 }
 
 #[test]
@@ -213,7 +236,7 @@ fn outdated_drain_decision_has_no_effect() {
     assert_eq!((allocs.len(), nodes.len()), (1, 0));
     leader.drain(node, None);
     let seed = leader.cluster.seed();
-    let operation = Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed };
+    let operation = Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed, seen_index: None };
     leader.apply(Command::Operate { operation });
     assert!(!leader.cluster.state.alloc(placed[0]).unwrap().desired_transition.should_migrate());
     assert_eq!((leader.status(node), leader.drainer.count()), (DrainStatus::Canceled, 0));

@@ -106,3 +106,56 @@ fn a_new_leader_posts_what_comes_back_from_its_good_minute() {
     assert_eq!(news(&mut known, &[notice(ConditionKind::Restarting, 100, 490)], 500), (0, 0));
     assert_eq!(news(&mut known, &[notice(ConditionKind::Restarting, 100, 0)], 510), (1, 0));
 }
+
+/// A chat's news at each of these seconds, when the job has these conditions. All of it is delivered.
+fn chat<const N: usize>(rounds: [(i64, &[ConditionKind]); N]) -> [(usize, usize); N] {
+    let mut known = Notifications::for_chat();
+    rounds.map(|(second, kinds)| {
+        let counts = news(&mut known, &Vec::from_iter(kinds.iter().map(|kind| notice(*kind, 1, 0))), second);
+        known.delivered();
+        counts
+    })
+}
+
+#[test]
+fn a_chat_hears_one_beginning_and_one_end_of_a_failure_with_many_names() {
+    use ConditionKind::{CrashLoop, Degraded, DeploymentFailed, Failed, Restarting};
+    let heard = chat([
+        (100, &[Degraded, Restarting]),
+        (160, &[CrashLoop]),
+        (700, &[Failed, DeploymentFailed]),
+        (800, &[DeploymentFailed]),
+        (900, &[]),
+    ]);
+    assert_eq!(heard, [(1, 0), (0, 0), (0, 0), (0, 0), (0, 1)]);
+}
+
+#[test]
+fn a_chat_hears_of_the_next_failure_of_a_job() {
+    use ConditionKind::{CrashLoop, Degraded, DeploymentFailed, Failed, NotRunning, Unplaced, UpstreamFails};
+    let after_an_event = chat([(100, &[DeploymentFailed]), (400, &[CrashLoop, DeploymentFailed])]);
+    let worse_later = chat([(100, &[Degraded]), (4_000, &[Failed, CrashLoop])]);
+    let another_cause = chat([(100, &[CrashLoop]), (110, &[CrashLoop, UpstreamFails])]);
+    let placed_at_last = chat([(100, &[Unplaced, NotRunning]), (110, &[CrashLoop])]);
+    assert_eq!([after_an_event, worse_later, another_cause, placed_at_last], [[(1, 0); 2]; 4]);
+}
+
+#[test]
+fn a_new_leader_ends_a_failure_with_many_names_once() {
+    let mut known = Notifications::for_chat();
+    let stored = [notice(ConditionKind::Failed, 100, 490), notice(ConditionKind::CrashLoop, 100, 490)];
+    assert_eq!(news(&mut known, &stored, 500), (0, 0));
+    assert_eq!(news(&mut known, &[], 560), (0, 1));
+}
+
+#[test]
+fn a_further_refusal_on_a_host_is_news() {
+    let (mut known, mut refused) = (Notifications::for_chat(), notice(ConditionKind::HostRefused, 1, 0));
+    for (second, reason) in
+        [(100, "No route for a.test/api."), (110, "No route for a.test/api. No route for a.test/x.")]
+    {
+        reason.clone_into(&mut refused.condition.reason);
+        assert_eq!(news(&mut known, std::slice::from_ref(&refused), second), (1, 0));
+        known.delivered();
+    }
+}

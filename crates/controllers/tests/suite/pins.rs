@@ -3,7 +3,7 @@
 mod site;
 
 use model::job::{UpdateStrategy, VolumeRequest};
-use model::{ClientStatus, DrainStrategy, FeatureLevel, Job};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job};
 use scheduler::explain::{data_warnings, explain, job_condition};
 use state::Command;
 
@@ -32,6 +32,34 @@ fn a_drain_waits_until_one_command_releases_all_volumes() {
     assert!(reason(&site).contains("drover volume claim delete"));
     site.release();
     assert_eq!((site.running(), site.claims()), ("0b".into(), "0b 0b".into()));
+}
+
+#[test]
+fn an_allocation_that_never_starts_pins_nothing_unless_its_name_has_had_data() {
+    for has_had_data in [false, true] {
+        let mut site = Site::with(db(|group| group.count = i64::from(has_had_data)));
+        if has_had_data {
+            site.stop(false);
+            site.release();
+        }
+        site.cluster.register(db(|_| {}));
+        assert_eq!((site.running(), site.claims()), ("0b".into(), "0b".into()));
+        let id = site.alloc(0);
+        site.cluster.update_alloc(AllocUpdate {
+            id,
+            client_status: ClientStatus::Failed,
+            ..AllocUpdate::default()
+        });
+        assert_eq!(site.claims(), if has_had_data { "0b" } else { "" });
+    }
+}
+
+#[test]
+fn an_allocation_that_was_lost_before_it_reported_may_have_written() {
+    let mut site = Site::with(db(|group| group.count = 0));
+    site.cluster.register(db(|_| {}));
+    site.lose("b");
+    assert_eq!((site.running(), site.claims()), (String::new(), "0b".into()));
 }
 
 #[test]

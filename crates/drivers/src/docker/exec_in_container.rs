@@ -8,8 +8,7 @@ use bollard::exec::{CreateExecOptions, StartExecOptions, StartExecResults};
 use bollard::query_parameters::ResizeExecOptions;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use supervisor::process::{ProcessName, open_input_in_container};
 use tokio::io::{AsyncWrite, AsyncWriteExt, DuplexStream, duplex};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -18,8 +17,9 @@ use crate::exec_process::{ExecChild, ExecProcess, Inlet, InputLine};
 use crate::{ExecCommand, HandleError, Streams};
 
 const BUFFER_BYTES: usize = 64 << 10;
-/// How far down the children of a command are looked for.
-const GENERATIONS_MAX: usize = 16;
+/// The engine may name a command's pid only a moment after it has responded to the start.
+const PID_ATTEMPTS: usize = 100;
+const PID_PAUSE: std::time::Duration = std::time::Duration::from_millis(20);
 
 struct Command {
     client: Docker,
@@ -122,26 +122,10 @@ impl ExecChild for Command {
             let Ok(found) = client.inspect_exec(&id).await else { return };
             let pid = found.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 1);
             if let Some(pid) = pid.filter(|_| found.running == Some(true)) {
-                kill_with_descendants(pid);
+                supervisor::process::kill_with_descendants(pid);
             }
         });
     }
-}
-
-/// The engine starts each command in a session of its own. A child that has left the session is found by its parent.
-fn kill_with_descendants(pid: i32) {
-    let (mut family, mut known) = (std::collections::BTreeSet::from([pid]), 0);
-    for _ in 0..GENERATIONS_MAX {
-        if std::mem::replace(&mut known, family.len()) == family.len() {
-            break;
-        }
-        let found = supervisor::process::find(|stat| stat.session == pid || family.contains(&stat.parent));
-        family.extend(found.iter().map(|process| process.pid));
-    }
-    // Any of them may already have exited.
-    family.into_iter().for_each(|pid| {
-        let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
-    });
 }
 
 impl Drop for Command {
@@ -155,6 +139,24 @@ impl Drop for Command {
 }
 
 impl Inlet for Input {
+    fn second_end(&mut self) -> BoxFuture<'_, Option<(ProcessName, std::os::fd::OwnedFd)>> {
+        async move {
+            for _ in 0..if self.tty { 0 } else { PID_ATTEMPTS } {
+                let found = self.client.inspect_exec(&self.id).await.ok()?;
+                match found.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 1) {
+                    Some(pid) => {
+                        let input = open_input_in_container(pid, &found.container_id?)?;
+                        return Some((ProcessName::of_pid(pid).ok()?, input.into()));
+                    }
+                    None if found.running != Some(true) && found.exit_code.is_some() => break,
+                    None => tokio::time::sleep(PID_PAUSE).await,
+                }
+            }
+            None
+        }
+        .boxed()
+    }
+
     fn write_all<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, io::Result<()>> {
         async move {
             let Some(to) = &mut self.to else { return Ok(()) };

@@ -17,6 +17,7 @@ use workdir::TaskDirs;
 use super::engine::{End, Engine, explain, status, with_retry};
 use super::log_copy::{self, Output};
 use super::log_driver::LineEnds;
+use super::stop_note;
 use crate::{HandleError, Owner, TaskAddress, TaskConfig, TaskHandle};
 
 /// Pause before a failed signal is retried.
@@ -82,6 +83,7 @@ impl Container {
             logs,
             line_ends: policy.line_ends,
             polls: policy.is_podman,
+            open_logs: parking_lot::Mutex::default(),
             dirs: task.dirs.clone(),
             ended,
         });
@@ -210,7 +212,7 @@ impl TaskHandle for Container {
     fn stop(&self, signal: Option<i32>, timeout_ms: u64) -> BoxFuture<'_, Result<(), HandleError>> {
         async move {
             let (engine, id, exit) = (self.engine.clone(), self.id.clone(), self.exit.clone());
-            let labels = self.labels.clone();
+            let (labels, dirs) = (self.labels.clone(), self.dirs.clone());
             let asked = signal.and_then(|signal| Signal::try_from(signal).ok());
             runtime::task::spawn(async move {
                 let signal = match asked {
@@ -218,11 +220,16 @@ impl TaskHandle for Container {
                     None => stop_signal(&engine, &id).await,
                 };
                 let ended = || async { exit.clone().wait_for(Option::is_some).await.is_ok() };
+                let since_signal = stop_note::since_signal(&dirs, &id).await;
                 let asked = async {
-                    signal_with_retry(&labels, &engine, &id, &signal).await;
+                    if since_signal.is_none() {
+                        signal_with_retry(&labels, &engine, &id, &signal).await;
+                        stop_note::write(&dirs, &id).await;
+                    }
                     std::future::pending().await
                 };
-                let timeout = Duration::from_millis(timeout_ms);
+                let timeout =
+                    Duration::from_millis(timeout_ms).saturating_sub(since_signal.unwrap_or_default());
                 tokio::select! {
                     _ = ended() => return,
                     () = asked => {}

@@ -8,6 +8,7 @@ mod gap;
 mod message;
 mod poll;
 mod read;
+mod replaced;
 
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ use crate::Owner;
 use files::Files;
 pub(super) use files::{forget, touch};
 use read::{Reach, Read, WHOLE};
+use replaced::OpenLogs;
 
 /// Pause before an interrupted stream is reopened.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -41,6 +43,7 @@ pub(super) struct Output {
     pub(super) line_ends: LineEnds,
     /// The engine's followed stream is not reliable, so the log is read at intervals (`log_copy/poll.rs`).
     pub(super) polls: bool,
+    pub(super) open_logs: parking_lot::Mutex<OpenLogs>,
     pub(super) dirs: TaskDirs,
     /// True once the container has ended.
     pub(super) ended: watch::Receiver<bool>,
@@ -50,7 +53,10 @@ impl Output {
     /// Copies output until the container has ended and all of it is written. Returns false if some was lost.
     pub(super) async fn copy(self) -> bool {
         let copied = match Files::open(&self.dirs, &self.logs, &self.task, &self.container) {
-            Ok(files) => self.copy_to(files.with(self.line_ends)).await.map_err(|error| error.to_string()),
+            Ok(files) => tokio::select! {
+                copied = self.copy_to(files.with(self.line_ends)) => copied.map_err(|error| error.to_string()),
+                never = self.keep_logs_open() => match never {},
+            },
             Err(error) => Err(error.to_string()),
         };
         copied.unwrap_or_else(|error| {

@@ -32,6 +32,7 @@ pub(crate) const RESTART: Schema = Schema {
         duration("delay", "Delay").null(),
         text("mode", "Mode").null(),
         flag("render_templates", "RenderTemplates").null(),
+        flag("clean_exit_is_normal", "CleanExitIsNormal").null().extension(),
     ],
     ..EMPTY
 };

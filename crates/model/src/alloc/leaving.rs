@@ -77,8 +77,8 @@ impl Leaving {
 }
 
 impl Allocation {
-    /// True if its group is never preempted, and is spared by drains.
-    pub fn is_protected(&self) -> bool {
+    /// True if the version that it runs protects its group. Decisions ask the state, which knows newer versions too.
+    pub fn runs_protected_version(&self) -> bool {
         self.group().is_some_and(|group| group.protected)
     }
 

@@ -15,6 +15,17 @@ pub struct Pacing {
     pub restart: Restart,
     /// A task has restarted since the verdict, and the agent is judging the allocation again.
     pub is_judged_again: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub holding: Option<Holding>,
+}
+
+/// What `alloc hold` and `alloc release` have done to an allocation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Holding {
+    /// It is stopped, and its place stays empty.
+    Held,
+    /// Its replacement prefers its node, where its files are.
+    Released,
 }
 
 /// One move of a rebalancing.
@@ -97,9 +108,38 @@ impl Allocation {
         self.pacing.as_ref().is_some_and(|pacing| pacing.surges)
     }
 
+    /// True if a move that begins now starts its replacement first. `job` is the present version. Apply asks this.
+    pub fn would_surge(&self, job: &crate::Job) -> bool {
+        let can_surge = |group: &crate::TaskGroup| group.surge_obstacle().is_none();
+        job.group(&self.task_group).is_some_and(|new| new.asks_for_surge() && can_surge(new))
+            && self.group().is_some_and(can_surge)
+            && self.client_status == super::ClientStatus::Running
+            && self.verdict() != Some(false)
+            && !self.is_canary()
+            && !self.is_moving()
+    }
+
     /// True once it has begun to leave its node, with or without a surge.
     pub fn is_moving(&self) -> bool {
         self.surges() || self.desired_transition.should_migrate()
+    }
+
+    pub fn holding(&self) -> Option<Holding> {
+        self.pacing.as_ref()?.holding
+    }
+
+    /// True while an operator keeps its place empty.
+    pub fn is_held(&self) -> bool {
+        self.holding() == Some(Holding::Held)
+    }
+
+    /// True if a paced stop has taken it after the state with this index.
+    pub fn was_taken_after(&self, index: u64) -> bool {
+        self.alloc_modify_index > index
+            && match self.terminal() {
+                true => self.leaving == Some(super::Leaving::Update),
+                false => self.is_moving() || self.restart().has_turn(),
+            }
     }
 
     /// Changes the pacing. An allocation without any stores none.

@@ -21,8 +21,8 @@ impl Allocation {
         self.deployment_status.and_then(|status| status.healthy)
     }
 
-    /// True if it was found healthy, still runs and is not being stopped.
-    pub fn serves(&self) -> bool {
+    /// True if it was found healthy, still runs and is not being stopped. Its checks may have failed since.
+    pub fn runs_healthy(&self) -> bool {
         !self.terminal() && self.client_status == ClientStatus::Running && self.verdict() == Some(true)
     }
 
@@ -34,6 +34,18 @@ impl Allocation {
     /// True once one of its tasks has begun. By then it has taken over its predecessor's disk.
     pub fn has_begun(&self) -> bool {
         self.task_states.values().any(TaskState::has_begun)
+    }
+
+    /// False only if its node has reported all along, and no task but a proxy of the mesh has had a process.
+    pub fn may_have_run(&self) -> bool {
+        let has_started = |state: &TaskState| {
+            state.started_at_ns != 0
+                || state.events.iter().any(|event| event.kind == crate::EventKind::Started)
+        };
+        let own =
+            self.group().into_iter().flat_map(|group| &group.tasks).filter(|task| task.proxy_for().is_none());
+        matches!(self.client_status, ClientStatus::Lost | ClientStatus::Unknown)
+            || own.filter_map(|task| self.task_states.get(&task.name)).any(has_started)
     }
 
     /// True if its disk is sticky or migrates, and so passes from one allocation to the next.

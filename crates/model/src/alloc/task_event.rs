@@ -17,6 +17,8 @@ use crate::{ByName, EventKind};
 const REMEMBERED: usize = 256;
 /// Longer messages are errors, which seldom repeat. Remembering them would keep their memory.
 const SHARED_MESSAGE_BYTES_MAX: usize = 256;
+/// For how long a kill for lack of memory needs attention.
+const OOM_HOUR_NS: u64 = 3_600_000_000_000;
 
 thread_local! {
     /// The events that this thread decoded last, each in the slot that its hash names.
@@ -54,6 +56,10 @@ impl TaskEvent {
     pub const OUTPUT_LOST: &str = "output_lost";
     /// The detail with the [`crate::ErrorCode`] of an event on which the servers act.
     pub const ERROR_CODE: &str = "error_code";
+    /// The detail that is `true` in the event of an exit if the kernel has killed for lack of memory.
+    pub const OOM_KILLED: &str = "oom_killed";
+    /// The detail that counts such kills since the task's last start, in the event of one that has not ended it.
+    pub const OOM_KILLS: &str = "oom_kills";
     /// How the reason of a restart by `alloc restart` or `job restart` begins.
     pub const BY_USER: &str = "User requested";
 
@@ -61,6 +67,11 @@ impl TaskEvent {
     pub fn new(kind: EventKind, time_ns: i64, display_message: String) -> Self {
         let facts = EventFacts { kind, display_message, ..EventFacts::default() };
         TaskEvent { time_ns, facts: Arc::new(facts) }
+    }
+
+    /// True if a kill for lack of memory at this event's time still counts at this time, ns since 1970.
+    pub fn is_within_oom_hour(&self, now_ns: i64) -> bool {
+        now_ns.abs_diff(self.time_ns) < OOM_HOUR_NS
     }
 }
 

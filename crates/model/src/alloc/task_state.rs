@@ -30,13 +30,36 @@ pub struct TaskState {
     pub last_restart_ns: i64,
     /// Latest start, ns since 1970; 0 while it waits for its place in the lifecycle order.
     pub started_at_ns: i64,
+    /// The start of the first of the runs that only normal exits have ended, ns since 1970; 0 if the last was not one.
+    #[serde(skip_serializing_if = "is_unset")]
+    pub first_run_ns: i64,
     /// End, ns since 1970; 0 for none.
     pub finished_at_ns: i64,
     /// Oldest first.
     pub events: Vec<TaskEvent>,
 }
 
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_unset(time_ns: &i64) -> bool {
+    *time_ns == 0
+}
+
 impl TaskState {
+    /// True in the short pause after an exit that `clean_exit_is_normal` allows. Any news but the driver's ends it,
+    /// such as a wait for a template.
+    pub fn is_between_runs(&self) -> bool {
+        use crate::EventKind::{Driver, Restarting, TaskSetup};
+        let last = || self.events.iter().rfind(|event| !matches!(event.kind, Driver | TaskSetup));
+        self.state == TaskRunState::Pending
+            && self.first_run_ns != 0
+            && last().is_some_and(|event| event.kind == Restarting)
+    }
+
+    /// Since when it has run without a restart, ns since 1970. A normal exit is none.
+    pub fn steady_since_ns(&self) -> i64 {
+        if self.first_run_ns == 0 { self.started_at_ns } else { self.first_run_ns }
+    }
+
     pub fn successful(&self) -> bool {
         self.state == TaskRunState::Dead && !self.failed
     }
@@ -81,12 +104,24 @@ impl TaskState {
         last.filter(|event| event.kind == EphemeralDisk)
     }
 
+    /// The event of the kernel's last kill for lack of memory, whether or not that has ended the task.
+    pub fn last_oom_kill(&self) -> Option<&TaskEvent> {
+        use crate::EventKind::{Driver, Terminated};
+        self.events.iter().rfind(|event| match event.kind {
+            Terminated => event.details.get(TaskEvent::OOM_KILLED).is_some_and(|value| value == "true"),
+            Driver => event.details.get(TaskEvent::OOM_KILLS).is_some(),
+            _ => false,
+        })
+    }
+
     /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`]. Those of [`Self::missing_data`],
-    /// [`Self::failing_upstreams`] and [`Self::lost_disk`] stay.
+    /// [`Self::failing_upstreams`] and [`Self::lost_disk`] stay, and for an hour that of [`Self::last_oom_kill`].
     pub fn push(&mut self, event: TaskEvent) {
+        let now_ns = event.time_ns;
         self.events.push(event);
         while self.events.len() > TASK_EVENTS_MAX {
-            let kept = [self.missing_data(), self.failing_upstreams(), self.lost_disk()];
+            let oom_kill = self.last_oom_kill().filter(|kill| kill.is_within_oom_hour(now_ns));
+            let kept = [self.missing_data(), self.failing_upstreams(), self.lost_disk(), oom_kill];
             let oldest = self.events.iter().position(|event| !kept.contains(&Some(event)));
             self.events.remove(oldest.unwrap_or(0));
         }

@@ -16,6 +16,7 @@ named!(
         Volume = "volume",
         #[default]
         Job = "job",
+        Host = "host",
     }
 );
 
@@ -114,6 +115,9 @@ kinds! {
     NetworkBroken = "network broken" of [Node] Critical Evident AfterGoodMinute,
         "The node's test of its network fails, or that lacks something which the agent may not repair.",
         "Run the command that the reason names.";
+    LinkDown = "link down" of [Node] Critical Evident AfterGoodMinute,
+        "The interface of one of the node's addresses is down, or has no carrier.",
+        "Check that interface and its cable or switch.";
     ContainersRefused = "containers refused" of [Node] Critical Evident AtOnce,
         "The cluster has ACLs, and a task could swap the source of a container's mount for a link on this node.",
         "Fix what the reason names, or set `client.accept_mount_swap_risk`.";
@@ -170,7 +174,7 @@ kinds! {
         "An update has failed, and was not reverted.",
         "Run a fixed version, or `drover job revert`.";
     Stalled = "stalled" of [Job] Critical Evident AtOnce,
-        "A dependency, a move, a rolling restart or the drain of a protected group does not go on by itself.",
+        "A dependency, an update, a move or a rolling restart does not go on by itself.",
         "Read `drover job explain`.";
     Blocked = "blocked" of [Job] Critical Evident AtOnce,
         "The deployment has failed in another region.",
@@ -187,6 +191,12 @@ kinds! {
     DiskLost = "disk not migrated" of [Job] Critical Certain OrAcknowledged,
         "An allocation with `ephemeral_disk.migrate` has started without its predecessor's files.",
         "Restore the files, and restart the allocation.";
+    OutOfMemory = "out of memory" of [Job] Critical Certain OrAcknowledged,
+        "The kernel has killed a task at its limit of memory within the last hour.",
+        "Give the task more memory, or find what uses it up.";
+    Maintenance = "maintenance" of [Job, Node] Planned Evident AtOnce,
+        "A drained node is off, or a job lacks only members that you hold or that are protected on such a node.",
+        "Finish the work, and run the command that the reason names.";
     Draining = "draining" of [Node] Planned Evident AtOnce,
         "The node's allocations are moving to others.",
         "Finish or cancel the drain.";
@@ -196,6 +206,24 @@ kinds! {
     VolumeWaits = "waiting" of [Volume] Critical Evident AtOnce,
         "The CSI volume cannot be mounted or detached.",
         "Read `drover volume status`, and check the plugin.";
+    HostDropped = "dropped" of [Host] Critical Certain OrAcknowledged,
+        "A new version of a job no longer asks for a host that has a certificate, and no other job does.",
+        "Put the tag back, or run `drover job acknowledge` for that job.";
+    HostRefused = "refused" of [Host] Critical Evident AtOnce,
+        "A job's tag `https=` gets no route, or its route is closed.",
+        "Change the tag, or what the reason names.";
+    OrderFailed = "order failed" of [Host] Critical Evident AtOnce,
+        "The CA has not issued the host's next certificate.",
+        "If the CA cannot reach the host, check its DNS records and port 80. The reason has the command that orders again.";
+    BadCertificate = "bad certificate" of [Host] Critical Evident AtOnce,
+        "The host's stored certificate is damaged or has expired, or a proxy presents another.",
+        "Read `drover ingress status HOST`.";
+    RequestsFail = "requests fail" of [Host] Critical Evident AtOnce,
+        "A proxy cannot reach an instance whose checks pass, or visitors get 502 or 504.",
+        "Check the firewall between the nodes, and on which address the task listens.";
+    IngressFails = "ingress fails" of [Job] Critical Evident AtOnce,
+        "The ingress has lost its variables or its policy, or a node cannot reach its own proxy.",
+        "Run `drover setup ingress` again, or check the node that the reason names.";
     MachineRefused = "refused" of [Machine] Critical Evident AtOnce,
         "The servers refuse a node.",
         "Let the machine join, or stop its agent.";
@@ -242,11 +270,11 @@ kinds! {
         "A long-lived token is in use, and expires soon.",
         "Give its client a new token.";
     IngressOutdated = "outdated" of [Job] Warning Evident AtOnce,
-        "A job of the ingress has an older image than this release's default, or lacks its limits.",
+        "The ingress has an older image than this release's default, or was set up by an earlier release.",
         "Run `drover setup ingress` again.";
     WebhookFails = "webhook fails" of [Server] Warning Evident AtOnce,
         "The leader cannot deliver a notification.",
-        "Check the receiver, and `server.notifications`.";
+        "Check the receiver and its URL. `drover setup notifications -test` tries it.";
     AuditLogUnbounded = "audit log unbounded" of [Node, Server] Warning Evident AtOnce,
         "The agent's audit log can grow until its disk is full.",
         "Set `rotate_bytes` and `rotate_max_files` in `audit.sink` on every agent, and restart it.";
@@ -279,7 +307,11 @@ impl ConditionKind {
         use ConditionKind::{DiskLost, NetworkBroken, UpstreamFails, VolumeMissing};
         match self {
             DiskLost | NetworkBroken | UpstreamFails | VolumeMissing => FeatureLevel::RELEASE_0_5,
-            ConditionKind::FileDamaged | ConditionKind::ContainersRefused => FeatureLevel::RELEASE_0_6,
+            ConditionKind::FileDamaged
+            | ConditionKind::ContainersRefused
+            | ConditionKind::Maintenance
+            | ConditionKind::LinkDown
+            | ConditionKind::OutOfMemory => FeatureLevel::RELEASE_0_6,
             _ => FeatureLevel::RELEASE_0_4,
         }
     }

@@ -37,6 +37,7 @@ impl RestartPolicy {
             delay_ns: 15 * SECOND_NS,
             mode: RestartMode::Fail,
             render_templates: false,
+            clean_exit_is_normal: false,
         }
     }
 }

@@ -164,6 +164,9 @@ pub struct RestartPolicy {
     pub mode: RestartMode,
     /// Render templates again on each restart.
     pub render_templates: bool,
+    /// A task that has to keep running starts again after it exits with 0, and that is no crash.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub clean_exit_is_normal: bool,
 }
 
 /// Replacements of failed allocations, by the servers.

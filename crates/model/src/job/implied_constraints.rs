@@ -31,6 +31,14 @@ impl Job {
         volumes.any(|volume| volume.shared).then_some("volume.shared")
     }
 
+    /// A key that servers before release 0.6 would drop, if the job has one.
+    pub fn key_of_release_0_6(&self) -> Option<&'static str> {
+        let has_clean_exits =
+            |group: &TaskGroup| group.restart_policy.clean_exit_is_normal || group.has_clean_exits();
+        let exits = || self.task_groups.iter().any(has_clean_exits).then_some("restart.clean_exit_is_normal");
+        self.brings_volumes().then_some("volume.create").or_else(exits)
+    }
+
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
@@ -97,6 +105,9 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
             || task.native_for().is_some() && task.identity.as_ref().is_some_and(|identity| identity.env)
     }) {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::RELEASE_0_4.to_string()));
+    }
+    if group.has_clean_exits() {
+        wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::RELEASE_0_6.to_string()));
     }
     wanted
 }

@@ -25,6 +25,7 @@ wire! {
 pub enum Effect {
     DropsData,
     DropsHost,
+    DropsRestriction,
     DropsService,
     DropsPort,
     SharesData,
@@ -33,12 +34,14 @@ pub enum Effect {
     SharesPort,
     AmbiguousName,
     NoIngress,
+    TraefikTags,
 }
 
 impl Effect {
-    const NAMES: [(Effect, &str); 10] = [
+    const NAMES: [(Effect, &str); 12] = [
         (Effect::DropsData, "drops-data"),
         (Effect::DropsHost, "drops-host"),
+        (Effect::DropsRestriction, "drops-restriction"),
         (Effect::DropsService, "drops-service"),
         (Effect::DropsPort, "drops-port"),
         (Effect::SharesData, "shares-data"),
@@ -47,9 +50,10 @@ impl Effect {
         (Effect::SharesPort, "shares-port"),
         (Effect::AmbiguousName, "ambiguous-name"),
         (Effect::NoIngress, "no-ingress"),
+        (Effect::TraefikTags, "traefik-tags"),
     ];
 
-    pub fn names() -> [&'static str; 10] {
+    pub fn names() -> [&'static str; 12] {
         Self::NAMES.map(|(_, name)| name)
     }
 
@@ -59,7 +63,14 @@ impl Effect {
 
     /// True if a person is asked first, because data or visitors are at stake.
     pub fn needs_consent(self) -> bool {
-        matches!(self, Effect::DropsData | Effect::DropsHost | Effect::SharesData | Effect::SharesHost)
+        matches!(
+            self,
+            Effect::DropsData
+                | Effect::DropsHost
+                | Effect::DropsRestriction
+                | Effect::SharesData
+                | Effect::SharesHost
+        )
     }
 
     /// The warning for a group, which may be one that the version has removed.

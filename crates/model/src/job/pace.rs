@@ -48,6 +48,11 @@ impl TaskGroup {
         templates.any(|template| template.change_mode == Some(ChangeMode::Rolling))
     }
 
+    /// True if one of its tasks has `clean_exit_is_normal`.
+    pub fn has_clean_exits(&self) -> bool {
+        self.tasks.iter().any(|task| task.restart_policy.clean_exit_is_normal)
+    }
+
     /// How many allocations may restart for a template at a time. As in an update, `max_parallel = 0` means all.
     pub fn restarts_at_once(&self) -> usize {
         match self.update.as_ref().map_or(1, |update| update.max_parallel) {

@@ -212,6 +212,13 @@ impl TaskGroup {
                 "Job type \"{kind}\" does not allow protected, because it could never leave a node"
             ));
         }
+        let has_sidecar =
+            || self.tasks.iter().any(|task| task.lifecycle.as_ref().is_some_and(|own| own.sidecar));
+        if kind.runs_to_completion() && self.has_clean_exits() && !has_sidecar() {
+            faults.add(format!(
+                "Job type \"{kind}\" does not allow restart.clean_exit_is_normal, because a clean exit ends its work"
+            ));
+        }
         if let Some(duration) = self.max_run_duration {
             if !kind.runs_to_completion() {
                 faults.add(format!("Job type \"{kind}\" does not allow max_run_duration"));

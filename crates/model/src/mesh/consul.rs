@@ -32,6 +32,7 @@ pub struct Listed {
     destination_ns: Option<String>,
     source_partition: Option<String>,
     source_peer: Option<String>,
+    source_owner: Option<String>,
 }
 
 impl Listed {
@@ -39,6 +40,12 @@ impl Listed {
     pub fn rule(&self) -> Rule<'_> {
         let allows = self.action.as_deref() == Some("allow") && !self.has_http_rules();
         Rule { source: &self.source_name, destination: &self.destination_name, allows }
+    }
+
+    /// The source of an allow with its namespace, which only Drover's servers name.
+    pub fn allowed_owner(&self) -> Option<(&str, &str)> {
+        let owner = self.source_owner.as_deref().filter(|owner| !owner.is_empty() && self.rule().allows)?;
+        Some((&self.source_name, owner))
     }
 
     pub fn has_http_rules(&self) -> bool {

@@ -30,6 +30,9 @@ pub struct Rule<'a> {
 pub struct Callers {
     pub named: BTreeMap<String, bool>,
     pub others: bool,
+    /// The namespace whose service each name means, where the intentions say so.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub owners: BTreeMap<String, String>,
 }
 
 impl Callers {
@@ -49,11 +52,12 @@ impl Callers {
         Callers {
             named: sources.map(|source| (source.to_owned(), allows(source))).inserted(),
             others: allows(ANY),
+            owners: BTreeMap::new(),
         }
     }
 
     pub fn all() -> Callers {
-        Callers { named: BTreeMap::new(), others: true }
+        Callers { others: true, ..Callers::default() }
     }
 
     /// The services that both allow.
@@ -62,10 +66,18 @@ impl Callers {
         Callers {
             named: names.map(|name| (name.clone(), self.allow(name) && other.allow(name))).inserted(),
             others: self.others && other.others,
+            owners: self.owners.clone(),
         }
     }
 
     pub fn allow(&self, service: &str) -> bool {
         self.named.get(service).copied().unwrap_or(self.others)
+    }
+
+    /// The same for a certificate. One of the name's former owner is still valid for days, and gets no allow of the name.
+    pub fn allow_holder(&self, service: &str, namespace: &str) -> bool {
+        let is_meant =
+            namespace.is_empty() || self.owners.get(service).is_none_or(|owner| owner == namespace);
+        self.allow(service) && (is_meant || self.others)
     }
 }

@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::eval::named;
 use crate::job::Job;
-use crate::{Allocation, JobKey};
+use crate::node::Eligibility;
+use crate::{JobKey, Node};
 
 named!(
     DrainStatus {
@@ -36,11 +37,6 @@ pub struct DrainStrategy {
 }
 
 impl DrainStrategy {
-    /// True if it stops this allocation only for a replacement on another node.
-    pub fn spares(&self, alloc: &Allocation) -> bool {
-        !alloc.terminal() && alloc.is_protected() && !self.unprotects(&alloc.job_key())
-    }
-
     /// True if the operator has overruled the job's protection, with `-force` or `-unprotect`.
     pub fn unprotects(&self, job: &JobKey) -> bool {
         self.deadline_ns < 0 || self.unprotected.contains(job)
@@ -66,4 +62,14 @@ pub struct LastDrain {
     /// Accessor id of the token that requested the drain.
     pub accessor_id: String,
     pub meta: BTreeMap<String, String>,
+}
+
+impl Node {
+    /// True from an operator's drain until the node takes work again.
+    pub fn is_under_maintenance(&self) -> bool {
+        let was_drained = self.eligibility == Eligibility::Ineligible
+            && self.last_drain.as_ref().is_some_and(|last| last.status == DrainStatus::Complete);
+        // An agent that drains its node whenever it ends says nothing about a plan.
+        (self.drain.is_some() || was_drained) && self.shutdown_drain.is_none()
+    }
 }

@@ -88,6 +88,9 @@ pub struct VolumeClaim {
     /// When a job's own volume was first placed, ns since 1970. 0 for other claims.
     #[serde(skip_serializing_if = "is_zero")]
     pub own_since_ns: i64,
+    /// No allocation is known to have started under this claim, so there is no data yet to stay with.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_tentative: bool,
 }
 
 fn is_zero(number: &i64) -> bool {
@@ -122,8 +125,7 @@ impl VolumeClaim {
 
     /// The index in the allocation's name.
     pub fn index(&self) -> u64 {
-        let digits = self.alloc_name.rsplit_once('[').and_then(|(_, rest)| rest.strip_suffix(']'));
-        digits.and_then(|digits| digits.parse().ok()).unwrap_or(0)
+        crate::alloc::index_in(&self.alloc_name).unwrap_or(0)
     }
 
     /// The command that deletes the claim, in backticks.

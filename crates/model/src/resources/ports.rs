@@ -188,7 +188,7 @@ pub fn readdressed(ports: &[AllocatedPort], group: &TaskGroup, node: &Node) -> O
     (moved != ports).then_some(moved)
 }
 
-fn addresses<'a>(node: &'a Node, ask: &'a PortAsk) -> impl Iterator<Item = &'a NodeNetwork> {
+pub fn addresses<'a>(node: &'a Node, ask: &'a PortAsk) -> impl Iterator<Item = &'a NodeNetwork> {
     let wanted = network_name(ask, node);
     host_networks(node).filter(move |network| network.aliases.iter().any(|alias| *alias == wanted))
 }

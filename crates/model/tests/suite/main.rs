@@ -1,6 +1,7 @@
 //! Tests of the domain types.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
+mod artifacts;
 mod by_name;
 mod codec;
 mod cores;

@@ -35,3 +35,19 @@ fn a_lost_disk_is_remembered_until_a_user_restarts_the_task() {
         task.push(event(model::EventKind::RestartSignaled, "User requested task to restart"));
     }
 }
+
+#[test]
+fn a_kill_for_memory_outlasts_the_later_events_of_an_hour() {
+    const MINUTE_NS: i64 = 60_000_000_000;
+    let exit = |minute: i64, oom_killed: bool| {
+        let mut event = TaskEvent::new(EventKind::Terminated, minute * MINUTE_NS, String::new());
+        event.details.insert(TaskEvent::OOM_KILLED.into(), oom_killed.to_string());
+        event
+    };
+    let mut task = model::TaskState::default();
+    task.push(exit(0, true));
+    (1..60).for_each(|minute| task.push(exit(minute, false)));
+    assert_eq!(task.last_oom_kill(), Some(&exit(0, true)));
+    task.push(exit(60, false));
+    assert_eq!(task.last_oom_kill(), None);
+}

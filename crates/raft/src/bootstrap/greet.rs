@@ -7,7 +7,9 @@ use super::address;
 use super::formation::{self, View};
 use crate::inner::Inner;
 use crate::known_peers::Direct;
-use crate::leadership::members_of;
+use crate::leadership::{member_of, members_of};
+use crate::left_out::{is_recovered_from, note_survivor};
+use crate::member::Member;
 use crate::network::frame::{Frame, Greeting};
 use crate::network::method::Method;
 use crate::network::peers::call;
@@ -24,6 +26,14 @@ pub(crate) fn greeting(inner: &Inner) -> Greeting {
     let metrics = inner.core.metrics();
     let metrics = metrics.borrow();
     let mut known = inner.known.members();
+    // The leader may have turned a greeting away, so only its membership says which of two copies has the place.
+    if leader.as_ref().is_some_and(|leader| leader.id == inner.me.id) {
+        for member in &mut known {
+            if let Some(listed) = member_of(&metrics, member.id) {
+                member.rpc_addr = listed.rpc_addr;
+            }
+        }
+    }
     known.truncate(MAX_NAMED);
     let promise = ids(inner);
     Greeting {
@@ -101,6 +111,14 @@ pub(crate) async fn introduce(inner: &Inner, seed: String) -> Result<(), String>
     Err(problem)
 }
 
+/// True if this leader's calls reach a server with that id at another address. The sender is then a copy of it, or has
+/// moved a moment ago and will greet again.
+fn has_rival(inner: &Inner, sender: &Member) -> bool {
+    let listed = member_of(&inner.core.metrics().borrow(), sender.id);
+    listed.is_some_and(|listed| inner.peers.address_of(sender.id, &listed.rpc_addr) != sender.rpc_addr)
+        && inner.peers.links.answers(sender.id)
+}
+
 /// Records a greeting. Returns the reason if its sender cannot join this cluster.
 pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
     let theirs = &frame.body;
@@ -130,7 +148,14 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
             "a server cannot be a member"
         );
     }
+    if frame.cluster.as_ref().zip(cluster.as_ref()).is_some_and(|(other, own)| is_recovered_from(other, own))
+    {
+        note_survivor(inner, &theirs.me);
+    }
     if cluster.is_some() && cluster == frame.cluster {
+        if has_rival(inner, &theirs.me) {
+            return Some("a server with its id runs at another address".to_owned());
+        }
         inner.peers.heard_at(theirs.me.id, &theirs.me.rpc_addr);
     }
     // Keep a server with a different `bootstrap_expect`: an operator may correct it.

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 
 use disk::{Disk, host};
 use parking_lot::Mutex;
+use snapshot_file::{SnapshotError, format};
 use sorting::SliceOrder;
 use state::State;
 
 use crate::log_types::LogId;
-use crate::snapshot::format;
-use crate::snapshot::format::{Header, SnapshotError};
+use crate::snapshot::header::Header;
 
 /// The number of snapshot files kept.
 const KEPT: usize = 2;
@@ -43,12 +43,12 @@ impl Snapshots {
 
     /// The newest snapshot whose bytes are sound. Damaged ones are renamed aside.
     pub(crate) fn find_newest(&self) -> io::Result<Option<Header>> {
-        self.newest(format::verify, |header| header)
+        self.newest(|disk, path| format::verify(disk.open(path)?), |header| header)
     }
 
     /// The newest snapshot that reads back whole, with its state. Damaged ones are renamed aside.
     pub(crate) fn load_newest(&self) -> io::Result<Option<(Header, State)>> {
-        self.newest(format::read, |(header, _)| header)
+        self.newest(|disk, path| format::read(disk.open(path)?), |(header, _)| header)
     }
 
     fn newest<T>(
@@ -104,7 +104,7 @@ impl Snapshots {
 
     /// Reads a received file whole; nothing is kept of it unless it is sound.
     pub(crate) fn check(&self, path: &Path) -> Result<(Header, State), SnapshotError> {
-        format::read(&self.disk, path)
+        format::read(self.disk.open(path)?)
     }
 
     /// Gives a complete, synced file its final name and deletes older ones.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use state::State;
 
 use crate::log_types::{LogId, StoredMembership};
-use crate::snapshot::format::Header;
+use crate::snapshot::header::Header;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Current {

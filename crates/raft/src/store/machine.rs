@@ -13,6 +13,7 @@ use disk::host;
 use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
 use parking_lot::Mutex;
+use snapshot_file::{Origin, SavedSnapshot};
 use state::{Event, State};
 use tables::{Rows, Tables};
 use tokio::sync::watch;
@@ -21,11 +22,9 @@ use crate::apply::{Commands, Done, apply_commands};
 use crate::identity::Identity;
 use crate::log_types::{LogId, SnapshotMeta, StorageError, StoredMembership};
 use crate::proposal::Reply;
-use crate::snapshot::archive;
-use crate::snapshot::archive::SavedSnapshot;
 use crate::snapshot::directory::Snapshots;
 use crate::snapshot::file::SnapshotFile;
-use crate::snapshot::format::Header;
+use crate::snapshot::header::Header;
 use crate::store::current::{Applied, Current};
 use crate::store::publish::Publisher;
 use crate::type_config::{Entry, TypeConfig};
@@ -219,10 +218,9 @@ impl Machine {
         sealed_keys: impl FnOnce(&State) -> io::Result<Vec<String>>,
     ) -> io::Result<SavedSnapshot> {
         let current = self.current();
-        let origin =
-            Some(archive::Origin { cluster_id: cluster.clone().unwrap_or_default(), saved_ns: now_ns });
+        let origin = Some(Origin { cluster_id: cluster.clone().unwrap_or_default(), saved_ns: now_ns });
         let header = Header { origin, sealed_keys: sealed_keys(&current.state)?, ..current.header() };
-        archive::save(self.snapshots.dir(), &header, &current.state.saved_by(cluster))
+        snapshot_file::save(self.snapshots.dir(), &header, &current.state.saved_by(cluster))
     }
 
     async fn build_snapshot(self: Arc<Machine>) -> io::Result<(Header, PathBuf)> {

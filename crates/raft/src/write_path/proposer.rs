@@ -30,6 +30,8 @@ const COMMAND_BYTES: usize = 8 << 20;
 const IN_FLIGHT: usize = 1;
 /// How long a background command waits to share an entry with a client's command.
 const LINGER: Duration = Duration::from_millis(2);
+/// It waits only if a client's command has come this recently. Otherwise the next one is not to be expected.
+const CLIENT_PAUSE_MAX: Duration = Duration::from_millis(10);
 
 struct Proposal {
     envelope: Envelope,
@@ -155,9 +157,13 @@ impl Drop for Gatherer {
 
 impl Gatherer {
     async fn run(self) {
+        let mut clients_until = Instant::now();
         loop {
             let Some(permit) = self.permit().await else { return };
-            let group = self.gather().await;
+            let group = self.gather(clients_until).await;
+            if !group.iter().all(|proposal| proposal.envelope.command.is_background()) {
+                clients_until = Instant::now() + CLIENT_PAUSE_MAX;
+            }
             if !is_leader(&self.core) || self.peers.has_given_way() {
                 refuse(group.into_iter().map(|proposal| proposal.answer), &ProposeError::NotLeader);
                 continue;
@@ -202,12 +208,12 @@ impl Gatherer {
     }
 
     /// Waits for a command and returns the commands of the next entry.
-    async fn gather(&self) -> Vec<Proposal> {
+    async fn gather(&self, clients_until: Instant) -> Vec<Proposal> {
         loop {
             while self.queue.with(|lanes| lanes.len()) == 0 {
                 self.queue.filled.notified().await;
             }
-            self.linger().await;
+            self.linger(clients_until).await;
             // A user learns that nothing happened, before the timeout would leave that open.
             let (now, patience) = (self.peers.clock.now(), self.timeout * 2 / 3);
             for urgency in [Urgency::Requests, Urgency::NewWork] {
@@ -224,9 +230,10 @@ impl Gatherer {
 
     /// Waits briefly for a client's command. A separate entry for background commands would make the next client wait
     /// for two syncs.
-    async fn linger(&self) {
-        let deadline = Instant::now() + LINGER;
-        while self.queue.with(|lanes| lanes.may_linger(|proposal| proposal.envelope.command.is_background()))
+    async fn linger(&self, clients_until: Instant) {
+        let deadline = clients_until.min(Instant::now() + LINGER);
+        while Instant::now() < deadline
+            && self.queue.with(|lanes| lanes.may_linger(|proposal| proposal.envelope.command.is_background()))
             && tokio::time::timeout_at(deadline, self.queue.filled.notified()).await.is_ok()
         {}
     }

@@ -5,5 +5,6 @@
 mod feature_level;
 mod formation;
 mod life;
+mod rivals;
 mod server;
 mod snapshot;

@@ -5,7 +5,7 @@ use std::os::unix::net::{UnixDatagram, UnixStream};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use nix::sys::socket;
+use socket2::{Domain, SockAddr, Socket, Type};
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
@@ -63,12 +63,9 @@ impl Syslog {
         let mut kept = self.stream.lock();
         if kept.as_mut().is_none_or(|stream| stream.write_all(&line).is_err()) {
             *kept = None;
-            let flags = socket::SockFlag::SOCK_NONBLOCK | socket::SockFlag::SOCK_CLOEXEC;
-            let fresh = socket::socket(socket::AddressFamily::Unix, socket::SockType::Stream, flags, None)?;
-            socket::connect(
-                std::os::fd::AsRawFd::as_raw_fd(&fresh),
-                &socket::UnixAddr::new(&self.target.socket)?,
-            )?;
+            let fresh = Socket::new(Domain::UNIX, Type::STREAM, None)?;
+            fresh.set_nonblocking(true)?;
+            fresh.connect(&SockAddr::unix(&self.target.socket)?)?;
             kept.insert(fresh.into()).write_all(&line)?;
         }
         Ok(())

@@ -11,7 +11,7 @@ use state::State;
 
 use super::wording::quoted;
 
-pub(super) enum FailingCheck<'a> {
+pub(crate) enum FailingCheck<'a> {
     Reported(&'a CheckState),
     /// After a restart, an agent registers a group's service again only when its checks pass.
     Unregistered(&'a Service),
@@ -46,7 +46,7 @@ pub(super) fn is_judged_by_checks(alloc: &Allocation) -> bool {
 pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec<FailingCheck<'a>> {
     let mut failing = Vec::new();
     let Some(group) = alloc.group() else { return failing };
-    let is_trusted = injected_faults::is_active(Bug::ChecksIgnoredAfterDeployment) && alloc.serves();
+    let is_trusted = injected_faults::is_active(Bug::ChecksIgnoredAfterDeployment) && alloc.runs_healthy();
     let has_services = group.all_services().next().is_some();
     if alloc.job.kind.runs_to_completion() || is_trusted || !has_services {
         return failing;

@@ -7,7 +7,7 @@ use state::State;
 
 use super::defect::{lost_address, unseen_task};
 use super::wording::quoted;
-use super::{Health, history, reason};
+use super::{Health, history, maintenance, reason};
 
 const SENTENCES_MAX: usize = 10;
 
@@ -42,7 +42,11 @@ pub fn node_condition(state: &State, node: &Node) -> Option<Conditions> {
 pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
     let name = &node.name;
     // What a silent node has reported may be long over.
-    let mut faults = if node.is_unreachable() { vec![silence(node)] } else { while_connected(state, node) };
+    let mut faults = if node.is_unreachable() {
+        vec![maintenance::of_node(state, node).unwrap_or_else(|| silence(node))]
+    } else {
+        while_connected(state, node)
+    };
     let mut add = |kind, reason| faults.push(Fault { kind, reason });
     if let Some(copy) = node.copies.last() {
         add(ConditionKind::Copied, node.copy_advice(&copy.address));
@@ -51,7 +55,7 @@ pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
     }
     if node.drain.is_some() {
         add(ConditionKind::Draining, format!("The allocations of client {name} are moving to others."));
-    } else if node.eligibility == Eligibility::Ineligible
+    } else if node.eligibility == Eligibility::Ineligible && maintenance::of_node(state, node).is_none()
         || node.status == NodeStatus::Initializing
         || node.is_awaited()
     {
@@ -61,7 +65,7 @@ pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
     faults
 }
 
-fn silence(node: &Node) -> Fault {
+pub(super) fn silence(node: &Node) -> Fault {
     let kind =
         if node.status == NodeStatus::Down { ConditionKind::Down } else { ConditionKind::Disconnected };
     let name = &node.name;

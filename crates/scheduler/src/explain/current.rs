@@ -92,7 +92,7 @@ pub(super) fn troubled<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Allocatio
 }
 
 pub(super) fn awaits_restart(task: &TaskState) -> bool {
-    task.restarts > 0 && task.state == TaskRunState::Pending
+    task.restarts > 0 && task.state == TaskRunState::Pending && !task.is_between_runs()
 }
 
 /// True for an allocation that runs and is meant to.

@@ -10,7 +10,7 @@ use super::wording::quoted;
 const PROXIES_SHOWN: usize = 3;
 const SENTENCES_OF_PROXY: usize = 6;
 
-pub(super) enum Defect<'a> {
+pub(crate) enum Defect<'a> {
     /// It has not begun, has ended or cannot be reached.
     Absent,
     /// This task does not run, and holds up the allocation.
@@ -24,7 +24,7 @@ pub(super) enum Defect<'a> {
 
 impl<'a> Defect<'a> {
     /// `None` if it works, or if its schedule has paused it.
-    pub(super) fn of(state: &'a State, alloc: &'a Allocation) -> Option<Defect<'a>> {
+    pub(crate) fn of(state: &'a State, alloc: &'a Allocation) -> Option<Defect<'a>> {
         let Some(node) = state.node(alloc.node_id) else { return Some(Defect::Absent) };
         if alloc.terminal() || node.is_unreachable() || alloc.client_status == ClientStatus::Unknown {
             return Some(Defect::Absent);
@@ -68,6 +68,10 @@ impl<'a> Defect<'a> {
             return format!("{who} waits for its node. {}", node.admission_advice());
         }
         match self {
+            Defect::Absent if alloc.is_held() => super::maintenance::held(alloc),
+            Defect::Absent if alloc.client_status == ClientStatus::Lost => {
+                format!("{who} was lost, and has no replacement yet.")
+            }
             Defect::Absent if alloc.terminal() => format!("{who} has ended, and has no replacement yet."),
             Defect::Absent if alloc.client_status != ClientStatus::Pending => {
                 format!("{who} cannot be reached.")
@@ -179,7 +183,9 @@ fn idle_task(alloc: &Allocation) -> Option<(&str, &TaskState)> {
     // A node may report the allocation's own end much later, as when a volume cannot be unmounted.
     let is_over =
         !alloc.job.kind.runs_to_completion() && tasks.clone().all(|(_, own)| own.state == TaskRunState::Dead);
-    let is_idle = |own: &TaskState| own.state == TaskRunState::Pending || own.failed || is_over;
+    let is_idle = |own: &TaskState| {
+        own.state == TaskRunState::Pending && !own.is_between_runs() || own.failed || is_over
+    };
     let idle = tasks.clone().find(|(task, own)| is_lasting(task) && is_idle(own))?;
     let waiting = tasks.clone().find(|(_, own)| awaits_template(own));
     let first = tasks.clone().find(|(task, own)| {

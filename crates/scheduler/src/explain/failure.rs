@@ -36,7 +36,11 @@ impl Failure {
 
     /// For several allocations of one job, whose `places` are then found only once.
     pub(super) fn among(state: &State, alloc: &Allocation, places: &OnceCell<Places>) -> Option<Failure> {
-        if !is_broken(alloc) && !is_restarting(alloc) {
+        // A revert may have stopped it between two crashes.
+        let has_crashed = alloc.terminal()
+            && alloc.verdict() == Some(false)
+            && alloc.task_states.values().any(|task| task.restarts > 0);
+        if !is_broken(alloc) && !is_restarting(alloc) && !has_crashed {
             return None;
         }
         let (name, node) = (&alloc.name, &alloc.node_name);
@@ -50,7 +54,8 @@ impl Failure {
             None => format!("{name} failed on {node}: {message}."),
             Some((task, ended)) => {
                 let stop = if message.ends_with(['.', '?', '!']) { "" } else { "." };
-                format!("Task {task} {} on {node}. {message}{stop}", what_befell(ended))
+                let advice = event.map_or("", |event| clean_exit_advice(alloc, task, event));
+                format!("Task {task} {} on {node}. {message}{stop}{advice}", what_befell(ended))
             }
         };
         Some(Failure {
@@ -90,6 +95,20 @@ pub(super) fn telling_event(task: &TaskState) -> Option<&TaskEvent> {
     fatal
         .or_else(|| last(|event| event.kind == EventKind::Terminated || event.kind.names_failure()))
         .or(task.events.last())
+}
+
+/// A sentence with a space before it, if this `event` is the clean exit of a task that has to keep running.
+pub(super) fn clean_exit_advice(alloc: &Allocation, task: &str, event: &TaskEvent) -> &'static str {
+    let is_clean = event.kind == EventKind::Terminated && event.exit_code == 0 && event.signal == 0;
+    let task = alloc.group().and_then(|group| group.tasks.iter().find(|own| own.name == task));
+    if is_clean
+        && !alloc.job.kind.runs_to_completion()
+        && task.is_some_and(|task| !task.restart_policy.clean_exit_is_normal)
+    {
+        " If it is meant to exit with 0 now and then, set clean_exit_is_normal = true in its restart block."
+    } else {
+        ""
+    }
 }
 
 fn what_befell(task: &TaskState) -> String {

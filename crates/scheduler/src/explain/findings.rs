@@ -25,7 +25,11 @@ impl Findings {
     pub fn of(state: &State, subject: &Subject, signs: Option<&[Sign<'_>]>) -> Findings {
         let has_stored = state.condition(subject).is_some();
         let is_job = matches!(subject, Subject::Job(_));
-        let evident = signs.into_iter().flatten().filter(|sign| !is_job || sign.timer == Timer::Job);
+        let evident = signs.into_iter().flatten().filter(|sign| {
+            sign.timer == Timer::Job
+                || sign.kind == ConditionKind::Maintenance
+                || !is_job && sign.timer != Timer::Maintenance
+        });
         let mut findings = Findings {
             evident: evident.map(|sign| sign.kind).collect(),
             has_outdated_conditions: has_stored && signs.is_none(),

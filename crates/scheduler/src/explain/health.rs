@@ -1,9 +1,11 @@
 //! How a job is doing, in one word.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::condition::ConditionKind;
 use model::{Allocation, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
+use sorting::Inserted;
 use state::{JobSummary, State};
 
 use super::current::may_be_worst;
@@ -54,13 +56,15 @@ impl Health {
         if may_stall(state, job) { own.or_stalled(state, job) } else { own }
     }
 
-    /// Adds to [`Health::by_itself`] what depends on other jobs.
+    /// Adds to [`Health::by_itself`] what depends on other jobs and on nodes.
     pub fn or_stalled(self, state: &State, job: &Job) -> Health {
-        if self > Health::Needs(ConditionKind::Stalled) && stalls(state, job).next().is_some() {
-            Health::Needs(ConditionKind::Stalled)
-        } else {
-            self
-        }
+        use ConditionKind::{Degraded, Failed, Restarting, Unplaced};
+        let waits = paced(state, job);
+        let is_explained = matches!(self, Health::Needs(Failed | Degraded | Unplaced | Restarting))
+            && waits.iter().any(|notice| notice.kind == "maintenance")
+            && super::maintenance::lacks_nothing_else(state, job);
+        let kinds = kinds_of_waits(&waits).into_iter().map(Health::Needs);
+        kinds.chain((!is_explained).then_some(self)).min().unwrap_or(self)
     }
 
     /// `worst` finds the current allocation that is broken, or else one that is restarting.
@@ -124,13 +128,15 @@ impl Health {
             Some(Health::Needs(kind)) if !job.stop => Some(kind),
             _ => None,
         };
-        let is_stalled = may_stall(state, job) && stalls(state, job).next().is_some();
-        let hidden = of_update.into_iter().chain(is_stalled.then_some(ConditionKind::Stalled));
+        let waits = if may_stall(state, job) { kinds_of_waits(&paced(state, job)) } else { BTreeSet::new() };
+        let hidden = of_update.into_iter().chain(waits);
         std::iter::once(worst).chain(hidden.filter(|kind| *kind != worst)).collect()
     }
 
     fn of_rollout(state: &State, job: &Job) -> Option<Health> {
-        let deployment = state.latest_deployment(&job.key()).filter(|one| one.job_version == job.version)?;
+        let deployment = state
+            .latest_deployment(&job.key())
+            .filter(|one| one.job_version == job.version || one.is_of(job))?;
         match deployment.status {
             DeploymentStatus::Failed => (!is_overcome(state, job, deployment))
                 .then_some(Health::Needs(ConditionKind::DeploymentFailed)),
@@ -177,9 +183,15 @@ impl Health {
     }
 }
 
+fn kinds_of_waits(notices: &[Notice]) -> BTreeSet<ConditionKind> {
+    let kind =
+        |notice: &Notice| if notice.is_planned { ConditionKind::Maintenance } else { ConditionKind::Stalled };
+    notices.iter().filter(|notice| notice.needs_attention()).map(kind).inserted()
+}
+
 /// The notices that make a job [`ConditionKind::Stalled`].
 pub fn stalls(state: &State, job: &Job) -> impl Iterator<Item = Notice> + use<> {
-    paced(state, job).into_iter().filter(Notice::needs_attention)
+    paced(state, job).into_iter().filter(|notice| notice.needs_attention() && !notice.is_planned)
 }
 
 /// A node's status, drain and eligibility in one word. All but `ready` need attention.

@@ -5,7 +5,7 @@ use model::{Allocation, EventKind, Job, JobKey, JobStatus, TaskEvent};
 use state::State;
 
 use super::Sign;
-use super::failure::telling_event;
+use super::failure::{clean_exit_advice, telling_event};
 use super::wording::{counted, quoted};
 
 const MINUTE_NS: u64 = 60_000_000_000;
@@ -42,9 +42,9 @@ pub(super) fn crash_loop(state: &State, alloc: &Allocation, now_ns: i64) -> Opti
     let signal = last_run
         .take_while(|event| event.kind != EventKind::Started)
         .find(|event| event.kind == EventKind::RestartSignaled);
-    let cause = signal
-        .or_else(|| telling_event(crashed))
-        .map(|event| format!(" {}.", quoted(&event.display_message)));
+    let cause = signal.or_else(|| telling_event(crashed)).map(|event| {
+        format!(" {}.{}", quoted(&event.display_message), clean_exit_advice(alloc, name, event))
+    });
     Some(format!(
         "Task {name} of {} on {} restarts again and again.{}",
         alloc.name,

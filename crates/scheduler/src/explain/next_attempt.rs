@@ -40,7 +40,7 @@ impl NextAttempt {
         let Some(job) = job.filter(|job| !job.stop && job.create_index == alloc.job_create_index) else {
             return NextAttempt::Never(NoAttempt::JobStopped);
         };
-        if !is_broken(alloc) {
+        if !is_broken(alloc) && !alloc.terminal() {
             if state.node(alloc.node_id).is_some_and(|node| node.holds_back(alloc)) {
                 return NextAttempt::AwaitsAdmission;
             }

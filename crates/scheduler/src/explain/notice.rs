@@ -13,7 +13,9 @@ use state::{Gate, State};
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
 use super::reason::first_causes;
 use super::waiting::gate;
-use super::{awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, volume_waits};
+use super::{
+    awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, stop_waits, volume_waits,
+};
 use crate::places::{Course, Places, Wait};
 
 /// Number of allocations whose defects are told.
@@ -26,6 +28,8 @@ pub struct Notice {
     pub outlook: Outlook,
     /// Whole sentences.
     pub text: String,
+    /// It follows from an operator's maintenance, and stalls the job only if that takes too long.
+    pub is_planned: bool,
 }
 
 /// How a wait will end, from the best to the worst.
@@ -55,7 +59,7 @@ impl Outlook {
 
 impl Notice {
     pub(super) fn new(kind: &'static str, outlook: Outlook, text: String) -> Notice {
-        Notice { kind, outlook, text }
+        Notice { kind, outlook, text, is_planned: false }
     }
 
     pub fn needs_attention(&self) -> bool {
@@ -69,6 +73,10 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     let allocs = || state.allocs_of_job(&key).map(|alloc| &**alloc);
     let of = |kind, outlook| move |text| Notice::new(kind, outlook, text);
     let mut all = paced(state, job);
+    if !stop_waits::is_stalled_by_waits(job) {
+        all.extend(stop_waits::notices(state, job));
+    }
+    all.extend(super::children::failed_children(state, job));
     all.extend(paused_scheduler(state, job).map(of("scheduler", Outlook::Attention)));
     all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
     all.extend(first_causes(state, job).into_iter().map(of("placement", Outlook::Note)));

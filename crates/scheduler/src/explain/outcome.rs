@@ -34,8 +34,11 @@ pub fn progress(state: &State, job: &Job, groups_are_ready: bool, notices: &[Not
         .evals_of_job(&job.key())
         .any(|eval| eval.status == EvalStatus::Pending && eval.wait_until_ns == 0);
     let can_be_whole = job.stop || !job.launches_children();
+    // What an older version has left behind changes nothing about work that has ended.
+    let has_ended = job.kind.runs_to_completion() && job.status == JobStatus::Dead && !job.stop;
+    let harmless = if has_ended { Outlook::Attention } else { Outlook::Note };
     if (is_queue || can_be_whole && groups_are_ready)
-        && notices.iter().all(|notice| notice.outlook == Outlook::Note)
+        && notices.iter().all(|notice| notice.outlook <= harmless)
     {
         return if is_undecided { Progress::UnderWay } else { Progress::Settled };
     }
@@ -115,7 +118,7 @@ pub(super) fn is_overcome(state: &State, job: &Job, deployment: &Deployment) -> 
 pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deployment, Vec<Failure>)> {
     let key = job.key();
     let failed = state.deployments_of_job(&key).filter(|deployment| {
-        let recent = deployment.job_version.saturating_add(1) >= job.version;
+        let recent = deployment.job_version.saturating_add(1) >= job.version || deployment.is_of(job);
         deployment.job_create_index == job.create_index
             && deployment.status == DeploymentStatus::Failed
             && recent

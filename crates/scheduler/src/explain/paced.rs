@@ -1,27 +1,28 @@
 //! Says what a job waits for in its dependencies, its queue, its moves and its rounds of restarts.
 
-use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, TaskGroup};
+use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType};
 use state::{Round, State};
 
 use super::Outlook::{Attention, Note, Passing, Stopped};
 use super::checks::failing_checks;
 use super::defect::Defect;
 use super::wording::counted;
-use super::{Notice, holds, quota_against};
+use super::{Notice, holds, maintenance, quota_against, stop_waits};
 
 /// Number of surges to explain for one job.
 const TOLD_MAX: usize = 8;
+/// The most allocations of one job that [`kept_by_drain`] looks at, because each look reads the whole job.
+const KEPT_MAX: usize = 64;
 
 /// False if no notice of [`paced`] needs attention until the job or one of its allocations changes.
 pub fn may_stall(state: &State, job: &Job) -> bool {
-    let is_paced = |group: &TaskGroup| group.asks_for_surge() || group.has_rolling_templates();
     !job.stop
         && !job.is_queued()
         && (job.hold.is_some()
             || state.waits_beyond_restore(job)
-            || job.task_groups.iter().any(is_paced)
+            || stop_waits::is_stalled_by_waits(job)
             || arrival(state, job).is_some()
-            || spared(state, job).next().is_some())
+            || maintenance::may_have_gaps(state, job))
 }
 
 /// The notices about a stored job that its deployment, its volumes and the drains do not give.
@@ -34,7 +35,16 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
         notices.extend(moves(state, job));
     }
     notices.extend(arrival(state, job));
-    notices.extend(refused_drain(state, job));
+    notices.extend(spared(state, job).take(TOLD_MAX).filter_map(|alloc| refused_drain(state, job, alloc)));
+    if maintenance::may_have_gaps(state, job) {
+        let gaps = maintenance::planned_gaps(state, job).into_iter().take(TOLD_MAX);
+        notices.extend(
+            gaps.map(|text| Notice { is_planned: true, ..Notice::new("maintenance", Attention, text) }),
+        );
+    }
+    if stop_waits::is_stalled_by_waits(job) {
+        notices.extend(stop_waits::notices(state, job));
+    }
     let rounds = std::cell::LazyCell::new(|| state.rounds(job));
     for group in &job.task_groups {
         let own = group.has_rolling_templates().then(|| rounds.get(group.name.as_str())).flatten();
@@ -45,7 +55,7 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
 }
 
 /// The protected allocations of a service that a drain has yet to move.
-fn spared<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = &'a Allocation> + use<'a> {
+pub(super) fn spared<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = &'a Allocation> + use<'a> {
     let has_any = job.kind == JobType::Service && job.task_groups.iter().any(|group| group.protected);
     let allocs = has_any.then(|| state.allocs_of_job(&job.key())).into_iter().flatten();
     allocs.map(|alloc| &**alloc).filter(|alloc| {
@@ -53,16 +63,37 @@ fn spared<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = &'a Allocatio
     })
 }
 
-fn refused_drain(state: &State, job: &Job) -> Option<Notice> {
-    let mut allocs = spared(state, job).take(TOLD_MAX);
-    let (alloc, why) =
-        allocs.find_map(|alloc| Some((alloc, crate::protected::obstacle(state, job, alloc)?)))?;
+/// The protected allocations that a drain cannot move, and whose machines may be turned off for a while.
+pub fn kept_by_drain<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Allocation> {
+    spared(state, job).take(KEPT_MAX).filter(|alloc| {
+        crate::protected::obstacle(state, job, alloc).is_some()
+            && stop_waits::awaited_before_shutdown(state, job, alloc).is_empty()
+    })
+}
+
+fn refused_drain(state: &State, job: &Job, alloc: &Allocation) -> Option<Notice> {
+    let why = crate::protected::obstacle(state, job, alloc)?;
     let text = format!(
         "The drain of {} leaves {} running, also past its deadline, because the group is protected and {why}. \
          `drover node drain` stops it with -unprotect or -force.",
         alloc.node_name, alloc.name
     );
-    Some(Notice::new("drain", Attention, text))
+    let idle = stop_waits::awaited_before_shutdown(state, job, alloc);
+    if idle.is_empty() {
+        return Some(Notice {
+            is_planned: maintenance::is_known(state),
+            ..Notice::new("drain", Attention, text)
+        });
+    }
+    let text = format!(
+        "{text} Do not turn that machine off yet, because the group cannot do without another member."
+    );
+    Some(match stop_waits::trouble(state, &idle) {
+        Some(trouble) => {
+            Notice::new("stop", Attention, format!("{text} {trouble} {}", stop_waits::remedy(job)))
+        }
+        None => Notice::new("stop", Passing, text),
+    })
 }
 
 fn moves(state: &State, job: &Job) -> Vec<Notice> {
@@ -86,6 +117,11 @@ fn surge(state: &State, job: &Job, old: &Allocation) -> Notice {
     let Some(new) = state.relief_of(old) else {
         let (outlook, until) =
             match job.group(&old.task_group).and_then(|group| quota_against(state, job, group)) {
+                // With others that serve, it is about to go on without the surge, or another notice says why not.
+                Some(quota) if job.group(&old.task_group).is_some_and(|group| group.count > 1) => (
+                    Passing,
+                    format!("the group can do without it, because its replacement does not fit into {quota}"),
+                ),
                 Some(quota) => (Attention, format!("its replacement fits into {quota}")),
                 None => (Passing, "a node is found for its replacement".to_owned()),
             };
@@ -173,6 +209,7 @@ fn round(state: &State, round: &Round<'_>, name: &str) -> Option<Notice> {
     }
     let text = match round.in_turn.first() {
         Some(alloc) => format!("it waits until {} on {} is healthy", alloc.name, alloc.node_name),
+        None if round.due().next().is_some() => "it waits until the other members serve".to_owned(),
         None => format!("it waits for the node {}", round.waiting.first()?.node_name),
     };
     Some(Notice::new(

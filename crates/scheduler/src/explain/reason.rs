@@ -23,12 +23,22 @@ pub(super) fn of_evident(state: &State, job: &Job, kind: ConditionKind) -> Strin
             volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
         }
         ConditionKind::Stalled => stalls(state, job).map(|notice| notice.text).collect(),
+        ConditionKind::Maintenance => planned(state, job),
         ConditionKind::DeploymentFailed | ConditionKind::Paused | ConditionKind::NeedsPromotion => {
             deployment_wait(state, job).into_iter().chain(failure()).collect()
         }
         _ => failure().into_iter().collect(),
     };
     sentences.join(" ")
+}
+
+/// What an operator's maintenance means for the job.
+pub(super) fn planned(state: &State, job: &Job) -> Vec<String> {
+    super::paced(state, job)
+        .into_iter()
+        .filter(|notice| notice.is_planned)
+        .map(|notice| notice.text)
+        .collect()
 }
 
 /// For a place that should have its first allocation, although no evaluation has failed to place it.

@@ -9,7 +9,7 @@ use model::{
 use state::State;
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
-use super::{Health, history, reason};
+use super::{Health, history, oom_kills, reason};
 use crate::places::{Course, Place, Places, Role, Wait};
 
 /// How long a sign may last before it needs attention. Most starts, restarts and replacements take less.
@@ -23,6 +23,8 @@ pub enum Timer {
     Kind(ConditionKind),
     /// What is evident about a job. One fault often passes through several kinds.
     Job,
+    /// What an operator has planned, in all its phases.
+    Maintenance,
     /// A group's position in its job, the index in a name, and the node for a job that runs on every node. Each place
     /// has its own, so that the gaps of a long update do not add up.
     Place(usize, u64, NodeId),
@@ -61,6 +63,13 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         let has_ended =
             kind == ConditionKind::Failed && job.kind.runs_to_completion() && job.status == JobStatus::Dead;
         let is_past = has_ended || kind.policy().clears == Clears::OrAcknowledged;
+        if kind == ConditionKind::Maintenance {
+            let reason = move || reason::planned(state, job).join(" ");
+            // With the timer of the job, the time of the maintenance would count for the start that follows it.
+            signs.push(Sign { timer: Timer::Kind(kind), ..Sign::lazy(kind, reason) });
+            signs.push(Sign::lazy(ConditionKind::Stalled, reason).when_overdue());
+            continue;
+        }
         signs.push(Sign {
             timer: Timer::Job,
             occurrence: if is_past { job.job_modify_index } else { 0 },
@@ -89,6 +98,7 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         let failing = failing_upstreams(live());
         signs.extend(failing.map(|reason| Sign::new(ConditionKind::UpstreamFails, reason)));
     }
+    signs.extend(oom_kills::sign(state, job, &allocs, now_ns));
     // Older servers cannot read the newer kind.
     let kind = if state.has_level(FeatureLevel::RELEASE_0_5) {
         ConditionKind::DiskLost
@@ -119,7 +129,10 @@ fn add_gaps<'a>(
     let mut working: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     let mut all_work = true;
     // A closed gate is as the job has asked, unless something is wrong with its update or was with the last.
-    let is_stuck = !signs.is_empty()
+    let is_planned =
+        |sign: &Sign<'_>| sign.timer == Timer::Maintenance || sign.kind == ConditionKind::Maintenance;
+    let has_plan = signs.iter().any(is_planned);
+    let is_stuck = !signs.iter().all(is_planned)
         || state
             .open_deployment(job)
             .is_some_and(|open| open.has_unhealthy() || follows_a_failure(state, open));
@@ -153,6 +166,7 @@ fn add_gaps<'a>(
                 continue;
             }
             let sign = match alloc {
+                Some(alloc) if has_plan && super::maintenance::planned_gap(state, alloc).is_some() => None,
                 Some(alloc) => of_alloc(state, group, alloc, !working.is_empty()),
                 None => Some(Sign::lazy(ConditionKind::NotRunning, move || {
                     reason::of_empty_place(state, job, group)

@@ -14,7 +14,8 @@ const DRAINS_MAX: usize = 5;
 
 /// One sentence on the deployment of the job's present version, if it is active or has failed.
 pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
-    let (deployment, version) = (state.open_deployment(job)?, job.version);
+    let deployment = state.open_deployment(job)?;
+    let version = deployment.job_version;
     let description = &deployment.status_description;
     Some(match gate(state, job) {
         Gate::Failed | Gate::FailedBeforeTurn => {
@@ -53,6 +54,12 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
             let is_awaited = |place: &Place| place.is_unproven || place.course != Course::Serves;
             let awaited = groups
                 .find_map(|(name, own)| worst(state, job, name, own.iter().filter(|one| is_awaited(one))));
+            let mut members = places
+                .waits
+                .iter()
+                .flat_map(|wait| &wait.awaited)
+                .map(|member| format!("{} to serve", member.name));
+            let awaited = members.next().or(awaited);
             let other =
                 if job.hold.is_some() { "the groups that depend on other jobs" } else { "the scheduler" };
             format!("The deployment of version {version} waits for {}.", awaited.as_deref().unwrap_or(other))
@@ -97,11 +104,14 @@ fn drain_awaits(state: &State, node: &Node, alloc: &Allocation) -> String {
         JobType::Batch | JobType::Sysbatch => return format!("{name} to finish"),
         _ => {}
     }
+    if crate::protected::obstacle(state, job, alloc).is_some() {
+        return format!("{name}, which is protected and cannot move");
+    }
     let places = Places::of(state, job);
     let is_elsewhere = |place: &&Place| {
         state
             .alloc(place.alloc_id)
-            .is_none_or(|other| other.terminal() || other.node_id != node.id && !other.serves())
+            .is_none_or(|other| other.terminal() || other.node_id != node.id && !other.runs_healthy())
     };
     let awaited =
         worst(state, job, &alloc.task_group, places.of_group(&alloc.task_group).iter().filter(is_elsewhere));
@@ -126,12 +136,14 @@ fn worst<'a>(
         });
     }
     let allocs = places.filter_map(|place| state.alloc(place.alloc_id));
-    let allocs = allocs.filter(|alloc| is_broken(alloc) || !alloc.terminal() && !alloc.serves());
+    let allocs = allocs
+        .filter(|alloc| is_broken(alloc) || alloc.is_held() || !alloc.terminal() && !alloc.runs_healthy());
     let alloc = allocs.max_by_key(|alloc| (is_broken(alloc), alloc.create_index, alloc.id))?;
     let stopping = state
         .alloc(alloc.awaits.first().copied().unwrap_or(alloc.previous_allocation))
         .filter(|previous| previous.occupies());
     let condition = match (alloc.client_status, stopping) {
+        _ if alloc.is_held() => "an operator holds".to_owned(),
         (ClientStatus::Failed, _) => "has failed".to_owned(),
         (ClientStatus::Lost | ClientStatus::Unknown, _) => "cannot be reached".to_owned(),
         _ if is_restarting(alloc) => "is restarting".to_owned(),

@@ -7,18 +7,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::alloc::Leaving;
-use model::id::NodeId;
+use model::id::{AllocId, NodeId};
 use model::resources::Assigned;
 use model::{AllocatedResources, Allocation, Job, Node, TaskGroup};
-use sorting::SliceOrder;
+use sorting::{Inserted, SliceOrder};
 use state::{Gate, State};
 
 use crate::feasible::in_reach;
 use crate::reconcile::canaries::{Difference, Outlook, Stage, calls_for_canaries};
 use crate::reconcile::place::{Course, Place, Role};
-use crate::reconcile::rollout::{Outset, Rollout, reliance};
+use crate::reconcile::rollout::{Outset, Rollout};
 use crate::reconcile::staying::Staying;
 use crate::reconcile::{GroupChanges, PlacementRequest, ReconcileInput};
+use crate::stops::Candidate;
 
 /// Ready nodes of the job's pool and datacenters.
 pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc<Node>> {
@@ -39,6 +40,8 @@ pub(crate) struct Survey<'a> {
     job: &'a Job,
     group: &'a TaskGroup,
     outset: Outset<'a>,
+    /// The group's, in the order of their ids.
+    allocs: Vec<&'a Arc<Allocation>>,
     changes: GroupChanges,
     /// Slots that are occupied or need no allocation.
     held: BTreeSet<Slot>,
@@ -62,13 +65,18 @@ pub(crate) struct Survey<'a> {
 }
 
 impl<'a> Survey<'a> {
-    pub(crate) fn new(outset: Outset<'a>, allocs: &[&'a Arc<Allocation>], staying: &mut Staying<'a>) -> Self {
+    pub(crate) fn new(
+        outset: Outset<'a>,
+        allocs: Vec<&'a Arc<Allocation>>,
+        staying: &mut Staying<'a>,
+    ) -> Self {
         let Outset { input, job, group, stage, .. } = outset;
         let mut survey = Survey {
             input,
             job,
             group,
             outset,
+            allocs: Vec::new(),
             changes: GroupChanges::new(&group.name),
             held: BTreeSet::new(),
             before: BTreeMap::new(),
@@ -81,12 +89,13 @@ impl<'a> Survey<'a> {
             canaries: 0,
             updated: 0,
         };
-        for alloc in allocs {
+        for alloc in &allocs {
             survey.look_at(alloc, staying);
         }
+        survey.allocs = allocs;
         survey.keep_failures(staying);
         // The canaries of an earlier version go first.
-        survey.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
+        survey.outdated.order_by_cached_key(|alloc| (!alloc.is_canary(), outset.reliance(alloc)));
         survey.changes.canaries = outset.canaries(survey.canaries_of_new_deployment());
         survey
     }
@@ -158,12 +167,31 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Those of these allocations that the update takes now.
+    fn choose(&mut self, rollout: &Rollout<'a>, wanted: &[&'a Allocation]) -> BTreeSet<AllocId> {
+        let candidates =
+            Vec::from_iter(wanted.iter().map(|alloc| Candidate::new(alloc, self.outset.reliance(alloc))));
+        // Those that have no place yet.
+        let waiting =
+            self.outdated.iter().chain(&self.paced).map(|alloc| (alloc.index().unwrap_or(0), *alloc));
+        let choice = rollout.choose(&self.allocs, &self.changes.places, waiting, &candidates);
+        self.changes.wait = self.changes.wait.take().or(choice.wait);
+        choice.chosen.iter().map(|alloc| alloc.id).inserted()
+    }
+
     /// Replaces outdated allocations as far as the rollout allows.
     fn replace(&mut self, rollout: &Rollout<'a>) {
         let canary = rollout.gate == Gate::Canaries;
-        let mut now = rollout.room(&self.changes.places, |_| true).min(self.outdated.len());
+        let mut most = self.outset.max_parallel.unwrap_or(usize::MAX).min(self.outdated.len());
         if canary {
-            now = now.min(self.missing_canaries());
+            most = most.min(self.missing_canaries());
+        }
+        self.put_fitting_first(most);
+        let first = self.outdated[..most].to_vec();
+        let chosen = self.choose(rollout, &first);
+        self.outdated.order_by_key(|alloc| !chosen.contains(&alloc.id));
+        let now = chosen.len();
+        if canary {
             self.changes.updates.canary += now as u64;
             // Nodes may have left since the deployment began. If all that are left run this version, there is nothing
             // that a canary could replace, and nothing that a promotion would guard.
@@ -171,7 +199,6 @@ impl<'a> Survey<'a> {
             let least = i64::from(self.updated == 0 || self.updated < self.changes.total);
             self.changes.canaries = self.changes.canaries.min(possible.max(least));
         }
-        self.put_fitting_first(now);
         for alloc in &self.outdated[..now] {
             let request = PlacementRequest {
                 index: alloc.index().unwrap_or(0),
@@ -187,7 +214,7 @@ impl<'a> Survey<'a> {
             self.changes.add(place_of(alloc, Course::Serves));
         }
         self.changes.updates.destructive_update = now as u64;
-        self.changes.updates.ignore += (self.outdated.len() - now) as u64;
+        self.changes.updates.ignore += (std::mem::take(&mut self.outdated).len() - now) as u64;
         for alloc in &self.excluded {
             match rollout.gate.advances() {
                 // Nomad's plan annotations call this a stop only if the datacenter or the pool rules the node out.

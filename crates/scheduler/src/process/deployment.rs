@@ -51,9 +51,14 @@ impl PlanBuilder<'_> {
             let Some(group) = deployment.task_groups.get(&changes.name) else { continue };
             let desired_total = if nothing_left { group.desired_total.min(1) } else { changes.total };
             let desired_canaries = if desired_total == 0 { 0 } else { changes.canaries };
-            if (desired_total, desired_canaries) != (group.desired_total, group.desired_canaries) {
+            let starts_deadline = changes.wait.is_some()
+                && group.lacks_deadline()
+                && self.state.has_rule(Rule::StopsShareOneBudget);
+            if starts_deadline
+                || (desired_total, desired_canaries) != (group.desired_total, group.desired_canaries)
+            {
                 let group = changes.name.clone();
-                self.plan.totals.push(GroupTotal { group, desired_total, desired_canaries });
+                self.plan.totals.push(GroupTotal { group, desired_total, desired_canaries, starts_deadline });
             }
         }
     }
@@ -93,8 +98,8 @@ impl PlanBuilder<'_> {
                 ..GroupDeployment::default()
             };
             // A revision waits for its first room without a deadline. A count must not, because it blocks the next one,
-            // and neither must an update that only a place without a node keeps from beginning.
-            let is_timed = self.state.revisions(job).changes_only_counts() || changes.awaits_room;
+            // and neither must an update that waits for other members before it begins.
+            let is_timed = self.state.revisions(job).changes_only_counts() || changes.wait.is_some();
             if is_timed && !job.takes_turns() && changes.total > 0 {
                 progress.renew_deadline(self.context.now_ns);
             }

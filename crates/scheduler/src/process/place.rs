@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::{AllocId, DeploymentId};
 use model::plan::Placement;
-use model::{Job, TaskGroup};
+use model::{ClientStatus, Job, TaskGroup};
 use sorting::{Inserted, SliceOrder};
 
 use super::PlanBuilder;
@@ -52,7 +52,7 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
-    /// The empty places that got no allocation, in each group that still runs an older version.
+    /// The places that are empty or out of reach and got no allocation, in each group that still runs an older version.
     pub(super) fn places_without_room(
         &self,
         job: &Job,
@@ -64,8 +64,10 @@ impl<'a> PlanBuilder<'a> {
         let older =
             self.state.allocs_of_job(&self.plan.job).filter(|alloc| !alloc.terminal() && !alloc.is_of(job));
         let updated: BTreeSet<&str> = older.map(|alloc| &*alloc.task_group).inserted();
+        let is_away =
+            |id| self.state.alloc(id).is_some_and(|alloc| alloc.client_status == ClientStatus::Unknown);
         let is_empty = |request: &&PlacementRequest| {
-            !request.canary && request.only.is_none() && self.replaced(request).is_none()
+            !request.canary && request.only.is_none() && self.replaced(request).is_none_or(is_away)
         };
         let mut missing: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         for group in changes.iter().filter(|group| updated.contains(group.name.as_str())) {

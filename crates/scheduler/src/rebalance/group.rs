@@ -1,5 +1,6 @@
 //! Finds the next move of one group: first those that mend a constraint, then the one that gains most.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ use crate::feasible::{Checker, in_reach, target};
 use crate::rank::affinity::Affinities;
 use crate::rank::spread;
 use crate::stack::fit;
+use crate::stops::Reliance;
 
 /// A smaller gain is an error of rounding.
 const LEAST_GAIN: f64 = 1e-6;
@@ -156,8 +158,9 @@ impl<'a> GroupBalance<'a> {
         let here = self.allocs.get(&from.node.id).filter(|_| !from.node.is_unreachable())?;
         let movable = here.iter().filter(|alloc| board.may_move(alloc));
         // Changing a planned move costs no further one.
-        let alloc =
-            movable.max_by_key(|alloc| (alloc.node_id != from.node.id, !alloc.serves(), alloc.index()))?;
+        let alloc = movable.max_by_key(|alloc| {
+            (alloc.node_id != from.node.id, Reverse(Reliance::on(board.state, alloc)), alloc.index())
+        })?;
         let open = self.sites.values().filter(|to| to.node.id != from.node.id && self.admits(from, to));
         let mut targets: Vec<_> =
             open.filter_map(|to| Some((self.reason(from, to)?, self.burden(to), to))).collect();

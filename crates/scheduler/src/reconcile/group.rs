@@ -6,10 +6,11 @@ mod sort;
 mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::alloc::Leaving;
 use model::{AllocId, Allocation};
-use sorting::SliceOrder;
+use sorting::{Inserted, SliceOrder};
 use state::Gate;
 
 use super::GroupChanges;
@@ -18,6 +19,7 @@ use super::place::{Course, Place, Role};
 use super::rollout::{Outset, Rollout};
 use super::slot::Occupant;
 use super::staying::Staying;
+use crate::stops::{Candidate, Reliance};
 use sort::Entry;
 pub(super) use survey::Survey;
 
@@ -33,7 +35,7 @@ struct GroupReconciler<'a> {
 }
 
 /// Allocations that an update takes in turns, each with its place's index, in the order in which it does.
-type Outdated<'a> = Vec<(u64, &'a Allocation)>;
+type Outdated<'a> = Vec<(u64, Candidate<'a>)>;
 
 impl<'a> Survey<'a> {
     /// Decides the course of each place. If the job `keeps_surplus`, a lower count removes nothing yet.
@@ -44,7 +46,7 @@ impl<'a> Survey<'a> {
     ) -> GroupChanges {
         let surplus = if keeps_surplus { self.keep_surplus(staying) } else { self.remove_surplus() };
         let canaries = self.wanted_canaries();
-        let Survey { outset, mut changes, slots, trusted, canaries_max, has_work, .. } = self;
+        let Survey { outset, allocs, mut changes, slots, trusted, canaries_max, has_work, .. } = self;
         changes.canaries = canaries;
         outset.note_work(&mut changes, has_work);
         let rollout = Rollout::new(outset, canaries);
@@ -59,7 +61,7 @@ impl<'a> Survey<'a> {
 
         let outdated = work.find_outdated(&slots.counted, staying);
         work.tend_canaries(slots.canaries, &outdated, canaries_max);
-        work.tend_counted(slots.counted, outdated);
+        work.tend_counted(slots.counted, outdated, &allocs);
         for entry in surplus {
             let (index, occupant) = (entry.index, entry.settle(&mut work.changes));
             if occupant.outlook().is_some() {
@@ -107,11 +109,16 @@ impl<'a> GroupReconciler<'a> {
                 Some(_) if matches!(entry.occupant, Occupant::Awaited(_)) => {}
                 Some(_) => {
                     self.paced.extend(can_stay.then_some(alloc.id));
-                    outdated.push((index, alloc));
+                    let is_here = matches!(entry.occupant, Occupant::Present(_));
+                    let reliance = if is_here { self.outset.reliance(alloc) } else { Reliance::Idle };
+                    outdated.push((index, Candidate::new(alloc, reliance)));
                 }
             }
         }
-        outdated.order_by_key(|(index, _)| counted[*index as usize].occupant.reliance());
+        // The update comes before a drain in the budget, so it does the drain's work first.
+        let state = self.outset.input.state;
+        let is_drained = |alloc| state.is_on_draining_node(alloc) && !state.is_spared_by_drain(alloc);
+        outdated.order_by_cached_key(|(_, candidate)| (candidate.reliance, !is_drained(candidate.alloc)));
         outdated
     }
 
@@ -122,7 +129,7 @@ impl<'a> GroupReconciler<'a> {
         for entry in entries {
             slots.insert(entry.index, entry.settle(&mut self.changes));
         }
-        let replaced = outdated.iter().filter(|(_, alloc)| !self.paced.contains(&alloc.id));
+        let replaced = outdated.iter().filter(|(_, candidate)| !self.paced.contains(&candidate.alloc.id));
         let mut names = replaced.map(|(index, _)| *index).chain(0..);
         while (slots.len() as i64) < wanted {
             slots
@@ -134,49 +141,58 @@ impl<'a> GroupReconciler<'a> {
     }
 
     /// The places of the update come last, because the others decide how far it may go.
-    fn tend_counted(&mut self, counted: Vec<Entry<'a>>, mut outdated: Outdated<'a>) {
+    fn tend_counted(
+        &mut self,
+        counted: Vec<Entry<'a>>,
+        outdated: Outdated<'a>,
+        allocs: &[&'a Arc<Allocation>],
+    ) {
         let occupants: Vec<_> = counted.into_iter().map(|entry| entry.settle(&mut self.changes)).collect();
         let mut is_outdated = vec![false; occupants.len()];
         outdated.iter().for_each(|(index, _)| is_outdated[*index as usize] = true);
         for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !is_outdated[*index as usize]) {
             self.tend(index, *occupant, Role::Counted);
         }
-        let room = self.room_for_update(&occupants, &outdated).min(outdated.len());
-        for (index, _) in outdated.split_off(room) {
+        // One that cannot be reached goes first. If no node has room for it, it must not keep that turn.
+        let (stranded, outdated): (Vec<_>, Vec<_>) = outdated.into_iter().partition(|(index, one)| {
+            matches!(occupants[*index as usize], Occupant::Away(..))
+                && self.rollout.gate.advances()
+                && !self.paced.contains(&one.alloc.id)
+                && self.outset.finds_no_room(*index)
+        });
+        for (index, Candidate { alloc, .. }) in stranded {
+            self.replace(index, occupants[index as usize], alloc, true);
+        }
+        let chosen = self.choose(&outdated, allocs);
+        let (outdated, waiting): (Vec<_>, Vec<_>) =
+            outdated.into_iter().partition(|(_, one)| chosen.contains(&one.alloc.id));
+        for (index, _) in waiting {
             self.tend(index, occupants[index as usize], Role::Counted);
         }
-        for (index, alloc) in outdated {
+        for (index, Candidate { alloc, .. }) in outdated {
             if self.paced.contains(&alloc.id) {
                 self.update_in_place(alloc);
                 self.tend(index, occupants[index as usize], Role::Counted);
                 continue;
             }
-            self.keep_stand_in_timer(occupants[index as usize]);
-            let course = Course::starts(self.update(index, alloc));
-            self.changes
-                .add(Place { is_unproven: true, ..Place::new(index, Role::Counted, Some(alloc), course) });
+            self.replace(index, occupants[index as usize], alloc, false);
         }
     }
 
-    /// A place without a node would hold up the update for ever, so it does not count against `max_parallel`. But the
-    /// update does not stop the last allocation that works for that.
-    fn room_for_update(&mut self, occupants: &[Occupant<'a>], outdated: &Outdated<'a>) -> usize {
+    fn replace(&mut self, index: u64, occupant: Occupant<'a>, alloc: &Allocation, lacks_room: bool) {
+        self.keep_stand_in_timer(occupant);
+        let place = Place::new(index, Role::Counted, Some(alloc), Course::starts(self.update(index, alloc)));
+        self.changes.add(Place { is_unproven: true, lacks_room, ..place });
+    }
+
+    fn choose(&mut self, outdated: &Outdated<'a>, allocs: &[&'a Arc<Allocation>]) -> BTreeSet<AllocId> {
         if !self.rollout.gate.advances() || outdated.is_empty() {
-            return 0;
+            return BTreeSet::new();
         }
-        let places = &self.changes.places;
-        let room = self.rollout.room(places, |place| !place.lacks_room);
-        let may_stop_all = self.outset.max_parallel.is_none_or(|most| most >= occupants.len());
-        if may_stop_all || !places.iter().any(|place| place.lacks_room) {
-            return room;
-        }
-        let works = |index: u64| occupants[index as usize].reliance() > 0;
-        let has_other = places
-            .iter()
-            .any(|place| place.role == Role::Counted && !place.is_unproven && works(place.index));
-        let keeps_one = !has_other && outdated.last().is_some_and(|(index, _)| works(*index));
-        let room = room.min(outdated.len() - usize::from(keeps_one));
-        self.changes.awaits_room = room == 0;
-        room
+        let candidates = Vec::from_iter(outdated.iter().map(|(_, candidate)| *candidate));
+        let waiting = outdated.iter().map(|(index, candidate)| (*index, candidate.alloc));
+        let choice = self.rollout.choose(allocs, &self.changes.places, waiting, &candidates);
+        self.changes.wait = choice.wait;
+        choice.chosen.iter().map(|alloc| alloc.id).inserted()
     }
 }

@@ -25,7 +25,7 @@ enum Surveyed<'a> {
 impl<'a> Surveyed<'a> {
     fn new(
         outset: Outset<'a>,
-        allocs: &[&'a Arc<Allocation>],
+        allocs: Vec<&'a Arc<Allocation>>,
         staying: &mut Staying<'a>,
         canaries_max: i64,
     ) -> Self {
@@ -73,7 +73,7 @@ fn of_groups<'a>(input: &ReconcileInput<'a>, job: &'a Job, existing: &mut Existi
         let canaries_max = group.update.as_ref().map_or(0, |update| update.canary).clamp(0, canaries_left);
         canaries_left -= canaries_max;
         let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-        surveys.push(Surveyed::new(Outset::new(input, job, group), &allocs, &mut staying, canaries_max));
+        surveys.push(Surveyed::new(Outset::new(input, job, group), allocs, &mut staying, canaries_max));
     }
     let keeps_surplus = job.kept_version().is_some()
         || match input.deployment {
@@ -83,10 +83,15 @@ fn of_groups<'a>(input: &ReconcileInput<'a>, job: &'a Job, existing: &mut Existi
     if keeps_surplus {
         for group in &removed {
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            surveys.push(Surveyed::new(Outset::new(input, job, group), &allocs, &mut staying, 0));
+            surveys.push(Surveyed::new(Outset::new(input, job, group), allocs, &mut staying, 0));
         }
     }
-    surveys.into_iter().map(|survey| survey.decide(keeps_surplus, &mut staying)).collect()
+    // A count that was set after the failure is meant as it stands.
+    let is_scaled = |at: usize| {
+        job.task_groups.iter().nth(at).is_some_and(|group| job.is_scaled_after_failure(&group.name))
+    };
+    let keeps = |at| keeps_surplus && !(job.kept_failure.is_some() && is_scaled(at));
+    surveys.into_iter().enumerate().map(|(at, survey)| survey.decide(keeps(at), &mut staying)).collect()
 }
 
 /// Compares a job with its existing allocations.

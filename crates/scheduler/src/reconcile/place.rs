@@ -54,6 +54,8 @@ pub enum Wait {
     StandIn,
     /// Its allocation's node may return.
     Node,
+    /// An operator holds it empty.
+    Held,
 }
 
 /// Why no attempt follows.
@@ -79,6 +81,12 @@ impl Place {
     pub(crate) fn new(index: u64, role: Role, alloc: Option<&Allocation>, course: Course) -> Place {
         let alloc_id = alloc.map_or(AllocId::NIL, |alloc| alloc.id);
         Place { index, role, alloc_id, course, is_unproven: false, lacks_room: false }
+    }
+
+    /// True if an update replaces its allocation as soon as a node has room.
+    pub fn is_updated_now(&self) -> bool {
+        let stop = self.request().and_then(|request| request.instead_of.as_ref());
+        stop.is_some_and(|stop| stop.why == Some(model::alloc::Leaving::Update))
     }
 
     /// The allocation that it asks for.

@@ -9,10 +9,10 @@ use model::{AllocId, Allocation, ClientStatus, Job, Node, TaskGroup};
 
 use super::ReconcileInput;
 use super::in_place_update::needs_replacing;
-use super::rollout::reliance;
 use super::staying::Staying;
 use crate::feasible::NodeFilter;
 use crate::rank::present::score;
+use crate::stops::{Reliance, serves};
 
 /// True if `earlier` stays rather than `later`. The group's `disconnect.reconcile` decides only between two that are
 /// equally fit: a stand-in may have been updated, moved or found unhealthy since it was placed.
@@ -35,22 +35,28 @@ pub(super) fn keeps_earlier(
         needs_replacing(alloc, job, group)
             || !alloc.is_of(job) && (state.node(alloc.node_id).is_some_and(excluded) || crowds())
     };
+    let follows_disconnect = has_been_away(earlier) || has_been_away(later);
     // A promoted canary and its predecessor, after yet another version: the update must not begin with an outage.
-    let are_left_over = [earlier, later].iter().all(|alloc| !alloc.is_of(job) && !has_been_away(alloc));
+    let are_left_over = !follows_disconnect && !earlier.is_of(job) && !later.is_of(job);
+    // Only the update may take a place out of service, because it keeps to the group's budget.
+    let is_update = follows_disconnect && !(earlier.is_of(job) && later.is_of(job));
+    let is_on_trial =
+        |alloc: &Allocation| alloc.is_of(job) && !alloc.deployment_id.is_nil() && alloc.verdict().is_none();
     let flaws = |alloc: &Allocation| {
         (
             alloc.desired_transition.should_migrate(),
             alloc.verdict() == Some(false),
-            in_trouble && alloc.is_of(job) && !alloc.serves() && needs_replacing(earlier, job, group),
-            are_left_over && !alloc.serves(),
+            is_update && (!serves(state, alloc) || is_on_trial(alloc)),
+            in_trouble && alloc.is_of(job) && !alloc.runs_healthy() && needs_replacing(earlier, job, group),
+            are_left_over && !alloc.runs_healthy(),
             // Of two that an update has to replace, the service relies on the one that works.
-            is_outdated(alloc).then_some(Reverse(reliance(alloc))),
+            is_outdated(alloc).then(|| Reverse(Reliance::on(state, alloc))),
         )
     };
     if flaws(earlier) != flaws(later) {
         return flaws(earlier) < flaws(later);
     }
-    if !has_been_away(earlier) && !has_been_away(later) {
+    if !follows_disconnect {
         return (earlier.job_create_index, earlier.job_version)
             >= (later.job_create_index, later.job_version);
     }
@@ -61,6 +67,7 @@ pub(super) fn keeps_earlier(
         Some(Reconcile::KeepReplacement) => false,
         _ if runs(earlier) != runs(later) => runs(earlier),
         Some(Reconcile::LongestRunning) => started(earlier) <= started(later),
+        _ if serves(state, earlier) != serves(state, later) => serves(state, earlier),
         _ => score(state, job, group, earlier, surplus) >= score(state, job, group, later, surplus),
     }
 }

@@ -1,12 +1,15 @@
 //! How far the update of one group may go in this evaluation, for services and system jobs alike.
 
+use std::sync::Arc;
+
 use model::injected_faults::{self, Bug};
 use model::{Allocation, ClientStatus, GroupDeployment, Job, JobType, TaskGroup};
 use state::Gate;
 
 use super::canaries::Stage;
-use super::place::Place;
+use super::place::{Course, Place, Role};
 use super::{GroupChanges, ReconcileInput};
+use crate::stops::{Budget, Candidate, Choice, Mover, Reliance, Roll};
 
 /// What is known of a group before a look at its allocations.
 #[derive(Clone, Copy)]
@@ -49,6 +52,28 @@ impl<'a> Outset<'a> {
         self.input.deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id)
     }
 
+    /// True if this evaluation has found no node for the place. A reader goes by the last evaluation.
+    pub(crate) fn finds_no_room(&self, index: u64) -> bool {
+        match self.input.eval {
+            Some(_) => {
+                self.input.without_room.get(&self.group.name).is_some_and(|indexes| indexes.contains(&index))
+            }
+            None => self.input.state.has_unplaced(self.job, &self.group.name),
+        }
+    }
+
+    /// True if the allocation was found healthy, and still serves.
+    pub(crate) fn is_proven(&self, alloc: &Allocation) -> bool {
+        alloc.runs_healthy() && self.reliance(alloc).serves()
+    }
+
+    pub(crate) fn reliance(&self, alloc: &Allocation) -> Reliance {
+        if injected_faults::is_active(Bug::UpdateTrustsOldVerdict) {
+            return Reliance::given(alloc, alloc.runs_healthy());
+        }
+        Reliance::on(self.input.state, alloc)
+    }
+
     /// The canaries of the group's deployment. If it has none yet, that begins with the `wanted` ones. A group that waits
     /// begins no deployment, but another group's takes its numbers.
     pub(crate) fn canaries(&self, wanted: i64) -> i64 {
@@ -82,22 +107,50 @@ impl<'a> Rollout<'a> {
         Rollout { outset, gate }
     }
 
-    /// How many allocations of older versions may be replaced now. Each unproven place that `counts` takes one of
-    /// `max_parallel`, and a crash in any unproven place takes all.
-    pub(crate) fn room(&self, places: &[Place], counts: impl Fn(&Place) -> bool) -> usize {
-        let mut room = match self.outset.max_parallel {
-            _ if self.gate.is_halted() => return 0,
-            None => return usize::MAX,
-            Some(max_parallel) => max_parallel,
-        };
-        for place in places.iter().filter(|place| place.is_unproven) {
-            match self.outset.input.state.alloc(place.alloc_id) {
-                Some(last) if last.terminal() && injected_faults::is_active(Bug::CrashFreesItsPlace) => {}
-                Some(last) if self.follows_a_crash(last) => return 0,
-                _ => room = room.saturating_sub(usize::from(counts(place))),
-            }
+    /// The candidates that the update takes now. `places` are those that have their course, and `waiting` the other
+    /// allocations with their places' indexes. A crash in any unproven place holds up all.
+    pub(crate) fn choose(
+        &self,
+        allocs: &[&'a Arc<Allocation>],
+        places: &[Place],
+        waiting: impl Iterator<Item = (u64, &'a Allocation)>,
+        candidates: &[Candidate<'a>],
+    ) -> Choice<'a> {
+        let Outset { input, job, group, .. } = self.outset;
+        if self.gate.is_halted() || candidates.is_empty() {
+            return Choice::default();
         }
-        room
+        if self.outset.max_parallel.is_none() {
+            return Choice {
+                chosen: candidates.iter().map(|candidate| candidate.alloc).collect(),
+                wait: None,
+            };
+        }
+        let mut unproven = places
+            .iter()
+            .filter(|place| place.is_unproven)
+            .filter_map(|place| input.state.alloc(place.alloc_id));
+        let is_freed =
+            |last: &Allocation| last.terminal() && injected_faults::is_active(Bug::CrashFreesItsPlace);
+        if unproven.any(|last| !is_freed(last) && self.follows_a_crash(last)) {
+            return Choice::default();
+        }
+        let waiting = Vec::from_iter(
+            waiting.map(|(index, alloc)| Place::new(index, Role::Counted, Some(alloc), Course::Serves)),
+        );
+        let places = places.iter().filter(|place| {
+            !injected_faults::is_active(Bug::CrashFreesItsPlace)
+                || !input.state.alloc(place.alloc_id).is_some_and(|last| is_freed(last))
+        });
+        let roll = Roll {
+            state: input.state,
+            job,
+            group,
+            allocs,
+            now_ns: input.now_ns,
+            is_evaluated: input.eval.is_some(),
+        };
+        Budget::new(roll, places.chain(&waiting), true).choose(Mover::Update, candidates)
     }
 
     /// True if the allocation or a predecessor in this deployment went wrong, and none has been healthy since.
@@ -117,15 +170,5 @@ impl<'a> Rollout<'a> {
             }
         }
         false
-    }
-}
-
-/// Orders outdated allocations so that an update takes those first that the service relies on least.
-pub(crate) fn reliance(alloc: &Allocation) -> u8 {
-    match alloc.verdict() {
-        _ if alloc.client_status != ClientStatus::Running => 0,
-        Some(false) => 0,
-        None => 1,
-        Some(true) => 2,
     }
 }

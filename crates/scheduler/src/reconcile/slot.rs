@@ -9,8 +9,8 @@ use sorting::SliceOrder;
 
 use super::canaries::Outlook;
 use super::presence::Presence;
-use super::rollout::reliance;
 use super::{GroupChanges, ReconcileInput, reconnect};
+use crate::stops::Reliance;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Occupant<'a> {
@@ -31,14 +31,6 @@ pub(super) enum Occupant<'a> {
 }
 
 impl<'a> Occupant<'a> {
-    /// How much the service relies on it; 0 unless it is known to work and is not about to move.
-    pub(super) fn reliance(self) -> u8 {
-        match self {
-            Occupant::Present(alloc) if !alloc.is_moving() => reliance(alloc),
-            _ => 0,
-        }
-    }
-
     pub(super) fn outlook(self) -> Option<(&'a Allocation, Outlook)> {
         Some(match self {
             Occupant::Present(own) | Occupant::Awaited(own) if own.desired_transition.should_migrate() => {
@@ -136,15 +128,16 @@ impl<'a> Slot<'a> {
         }
     }
 
-    /// Orders slots by how much the group would lose with them: healthy, not yet judged, away, broken, failed, vacant.
-    pub(super) fn worth(&self, job: &Job) -> (u8, u64) {
-        let of_live = self.live.iter().map(|(alloc, presence)| match presence {
-            Presence::Here => [3, 5, 6][usize::from(reliance(alloc))],
+    /// Orders slots by how much the group would lose with them: serving, starting, away, idle, failed, vacant.
+    pub(super) fn worth(&self, job: &Job, reliance: impl Fn(&Allocation) -> Reliance) -> (u8, u64) {
+        let of_live = self.live.iter().map(|(alloc, presence)| match (presence, reliance(alloc)) {
+            (Presence::Here, Reliance::Idle) => 3,
+            (Presence::Here, other) => 4 + other as u8,
             _ => 4,
         });
         match (of_live.max(), self.vacated) {
             // What the present version has taken in stays, or each evaluation could choose anew.
-            _ if self.unstopped().any(|alloc| alloc.is_of(job)) => (6, 0),
+            _ if self.unstopped().any(|alloc| alloc.is_of(job)) => (4 + Reliance::Proven as u8, 0),
             (Some(best), _) => (best, 0),
             _ if !self.failed.is_empty() => (2, 0),
             (_, last) => last.map_or((0, 0), |alloc| (1, alloc.alloc_modify_index)),

@@ -1,9 +1,10 @@
 //! Finds the nodes on which evicting lower-priority allocations would free enough capacity, and ranks them.
 
-use model::Allocation;
+use model::ingress::{self, ACME_JOB, PROXY_JOB};
 use model::injected_faults::{self, Bug};
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
+use model::{Allocation, Job};
 use sorting::SliceOrder;
 
 use super::cluster_view::ClusterView;
@@ -61,8 +62,8 @@ pub(super) fn victims<'a>(
         !alloc.terminal()
             && !cluster.is_removed(alloc.id)
             && alloc.job_key() != own_job
-            && alloc.job.priority + preempt::PRIORITY_GAP <= cluster.job().priority
-            && (!alloc.is_protected() || injected_faults::is_active(Bug::ProtectedEvicted))
+            && outranks(cluster.job(), alloc)
+            && (!cluster.state().is_protected(alloc) || injected_faults::is_active(Bug::ProtectedEvicted))
     };
     let evictable: Vec<&Allocation> =
         cluster.state().allocs_of_node(node.id).map(|alloc| &**alloc).filter(may_evict).collect();
@@ -73,6 +74,16 @@ pub(super) fn victims<'a>(
     let missing = |used: &Used| ask.minus(capacity.minus(used.room));
     let fits = |used: &Used| nodes.assign(at, node, used).is_ok();
     preempt::choose(&evictable, &cluster.used(node.id), missing, fits)
+}
+
+/// Every team chooses its own priorities, and the ingress serves all of them. So nothing evicts the ingress, and its proxy
+/// takes back the room of whatever was placed after it was set up.
+fn outranks(job: &Job, alloc: &Allocation) -> bool {
+    let is_ingress =
+        alloc.job.namespace == ingress::NAMESPACE && [PROXY_JOB, ACME_JOB].contains(&alloc.job.id.as_str());
+    !is_ingress
+        && (alloc.job.priority + preempt::PRIORITY_GAP <= job.priority
+            || ingress::is_proxy(job) && alloc.create_index > job.create_index)
 }
 
 /// Scores a candidate as if its victims were already evicted.

@@ -1,6 +1,7 @@
 //! Volume rules that differ between the allocations of a task group: `per_alloc`, claims, single-writer and CSI.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::alloc::alloc_name;
 use model::injected_faults::{self, Bug};
@@ -10,11 +11,17 @@ use sorting::Inserted;
 
 use super::PlacementHints;
 use super::cluster_view::ClusterView;
+use crate::feasible::distinct;
 use crate::feasible::volume::MISSING_HOST_VOLUMES;
 
 pub(super) struct VolumeRules<'a> {
     group: &'a TaskGroup,
+    kept_nodes: KeptNodes,
 }
+
+/// With `distinct_hosts`, the node of each member's own volume, with that volume's name. The member can run nowhere
+/// else, so a new one must not take the node while it is down.
+type KeptNodes = Arc<BTreeMap<NodeId, String>>;
 
 /// What one allocation needs of a node's volumes.
 pub(super) struct Wanted<'a> {
@@ -23,6 +30,8 @@ pub(super) struct Wanted<'a> {
     volumes: Vec<(String, &'a VolumeRequest)>,
     /// The node of each claim that binds it, with the reason against all others.
     bound: Vec<(NodeId, String)>,
+    /// Empty for an allocation that a claim binds.
+    kept_nodes: KeptNodes,
     /// It would bring a new volume, and the servers cannot tell yet whether a node has that.
     awaits_nodes: bool,
     /// For a protected canary: the volumes that it may not write beside the allocation that it is to replace.
@@ -39,7 +48,7 @@ impl<'a> VolumeRules<'a> {
             .any(|(name, request)| request.sticky || request.create || request.per_alloc || dynamic(&name))
             || group.csi_claims(0).next().is_some()
             || !cluster.state().pinning_volumes(cluster.job(), group, 0).is_empty();
-        needed.then_some(VolumeRules { group })
+        needed.then(|| VolumeRules { group, kept_nodes: kept_nodes(cluster, group) })
     }
 
     pub(super) fn wanted(&self, cluster: &ClusterView<'_>, hints: &PlacementHints) -> Wanted<'a> {
@@ -77,8 +86,18 @@ impl<'a> VolumeRules<'a> {
             hints.canary && pinning.contains(name) && !request.allows_many_writers()
         });
         let unshared = unshared.map(|(name, _)| name.clone()).inserted();
-        Wanted { group, index, volumes, bound, awaits_nodes, unshared }
+        let kept_nodes = if bound.is_empty() { Arc::clone(&self.kept_nodes) } else { Arc::default() };
+        Wanted { group, index, volumes, bound, kept_nodes, awaits_nodes, unshared }
     }
+}
+
+fn kept_nodes(cluster: &ClusterView<'_>, group: &TaskGroup) -> KeptNodes {
+    let is_distinct = distinct::hosts(cluster.job(), group).is_some();
+    let requests =
+        group.volumes.values().filter(|request| is_distinct && request.create && request.per_alloc);
+    let names =
+        requests.flat_map(|request| (0..group.count.unsigned_abs()).map(|index| request.source_of(index)));
+    Arc::new(names.filter_map(|name| Some((cluster.home_of(&name)?.id, name))).inserted())
 }
 
 impl Wanted<'_> {
@@ -96,6 +115,9 @@ impl Wanted<'_> {
         }
         if let Some((_, reason)) = self.bound.iter().find(|(id, _)| *id != node.id) {
             return Some(reason.clone());
+        }
+        if let Some(name) = self.kept_nodes.get(&node.id) {
+            return Some(format!("distinct_hosts keeps the node for the member with host volume {name}"));
         }
         node.contested_volume(&self.volumes, cluster.volumes_in_use(node.id))
             .map(|name| format!("host volume {name} has its one writer"))

@@ -3,6 +3,7 @@
 mod constraint;
 mod deterministic;
 mod few_nodes_ranked;
+mod ingress;
 mod oracle;
 mod planning;
 mod preemption;

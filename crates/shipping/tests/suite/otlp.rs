@@ -43,6 +43,7 @@ async fn http_repeats_after_429_and_503_but_not_after_a_partial_success() {
     assert!(requests[1].at - requests[0].at >= Duration::from_secs(2));
     assert!(texts.len() == 1 && texts[0].contains("has rejected 1 of 1 lines"), "{texts:?}");
     assert_eq!(node.counted("rejected_lines"), 1);
+    assert_eq!(["sent_lines", "confirmed_lines"].map(|name| node.counted(name)), [requests.len() as u64, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

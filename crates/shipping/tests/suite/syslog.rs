@@ -75,7 +75,8 @@ async fn a_receiver_that_always_closes_slowly_still_gives_a_receipt() {
     let mut node = Node::start(sink("syslog", &syslog.address)).await;
     node.print(0, "one\n");
     node.end().await;
-    assert_eq!(node.counted("shipped_lines"), 1);
+    assert_eq!(["shipped_lines", "confirmed_lines"].map(|name| node.counted(name)), [1, 0]);
+    assert_ne!(node.counted("sent_lines"), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,8 @@ use x509_parser::parse_x509_certificate;
 pub(super) struct Leaf {
     pub(super) datacenter: String,
     pub(super) service: String,
+    /// Empty if it names none.
+    pub(super) namespace: String,
     pub(super) is_valid_now: bool,
     /// Seconds since 1970.
     pub(super) valid_until: u64,
@@ -22,7 +24,9 @@ impl Leaf {
             GeneralName::URI(uri) => datacenter_and_service_of(uri, trust_domain),
             _ => None,
         })?;
+        let namespace = leaf.subject().iter_organizational_unit().find_map(|unit| unit.as_str().ok());
         Some(Leaf {
+            namespace: namespace.unwrap_or_default().to_owned(),
             datacenter: datacenter.to_owned(),
             service: service.to_owned(),
             is_valid_now: leaf.validity().is_valid(),

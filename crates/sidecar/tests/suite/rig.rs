@@ -22,12 +22,16 @@ fn free_address() -> SocketAddr {
 }
 
 pub(crate) fn credentials(ca: &str, service: &str, valid_until: i64) -> Credentials {
+    credentials_in("", ca, service, valid_until)
+}
+
+pub(crate) fn credentials_in(namespace: &str, ca: &str, service: &str, valid_until: i64) -> Credentials {
     let signer = Signer { key: Key::from_secret(ca.as_bytes()), trust_domain: "test.consul".into() };
     let (key, uri) =
         (signer.key.derive(service), format!("spiffe://test.consul/ns/default/dc/east/svc/{service}"));
     Credentials {
         roots: signer.root(signer.key.public(), 0..FAR_FUTURE).unwrap().pem,
-        chain: signer.leaf(&uri, key.public(), 0..valid_until).unwrap().pem,
+        chain: signer.leaf(&uri, namespace, key.public(), 0..valid_until).unwrap().pem,
         key: key.to_pem(),
         trust_domain: signer.trust_domain,
     }

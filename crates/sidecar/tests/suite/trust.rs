@@ -4,7 +4,7 @@ use sidecar::settings::{Credentials, Settings};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
-use crate::rig::{FAR_FUTURE, call, credentials, in_time, pair, works};
+use crate::rig::{FAR_FUTURE, call, credentials, credentials_in, in_time, pair, works};
 
 async fn are_reset(ends: [TcpStream; 2]) {
     for mut end in ends {
@@ -60,6 +60,21 @@ async fn a_session_does_not_outlast_its_certificate() {
     })
     .await;
     eventually::eventually("a refusal", || async { call(web.address, &task).await.is_none() }).await;
+}
+
+#[tokio::test]
+async fn an_allow_is_not_for_the_certificate_of_the_names_former_owner() {
+    let (mut web, mut api, task) = pair().await;
+    api.change(|settings| {
+        settings.callers.others = false;
+        settings.callers.named.insert("web".into(), true);
+        settings.callers.owners.insert("web".into(), "new".into());
+    });
+    // An earlier release has named no namespace.
+    for (namespace, is_allowed) in [("new", true), ("former", false), ("", true)] {
+        web.change(|settings| settings.credentials = credentials_in(namespace, "first", "web", FAR_FUTURE));
+        assert_eq!(call(web.address, &task).await.is_some(), is_allowed, "{namespace}");
+    }
 }
 
 #[tokio::test]

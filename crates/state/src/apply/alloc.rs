@@ -38,7 +38,9 @@ impl Tx<'_> {
             if let Some(healthy) = decided.filter(|_| !self.has_rule(Rule::DeploymentsCountWhatRuns)) {
                 self.count_verdict(&alloc, None, healthy);
             }
-            if decided.is_some() || self.has_rule(Rule::VerdictsChange) && alloc.serves() && !old.serves() {
+            if decided.is_some()
+                || self.has_rule(Rule::VerdictsChange) && alloc.runs_healthy() && !old.runs_healthy()
+            {
                 decisions.push(alloc.deployment_id);
             }
             if self.is_back(&old, &alloc) {
@@ -135,6 +137,10 @@ impl Tx<'_> {
             let mut alloc = (*old).clone();
             if transition.should_migrate() && (old.occupies() || old.awaits_rescheduling()) {
                 self.note_leaving(&mut alloc, Leaving::of_operator(transition, &old.job.kind));
+            }
+            if transition.should_migrate() && old.client_status == ClientStatus::Lost {
+                // Its tasks may still serve, and get no more calls.
+                self.remove_services_of(*id);
             }
             alloc.desired_transition.merge(transition);
             if alloc != *old {

@@ -132,6 +132,7 @@ impl Tx<'_> {
             else {
                 continue;
             };
+            self.remove_services_of(id);
             self.state.drop_alloc(id);
             self.state.jobs.change(&alloc.job_key(), |record| record.tally.count_alloc(Some(&alloc), None));
             self.dirty.push(RowKey::alloc(&alloc));

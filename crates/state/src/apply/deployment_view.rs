@@ -75,7 +75,9 @@ impl Tx<'_> {
         let mut deployment = Deployment::clone(deployment);
         for total in totals {
             let Some(group) = deployment.task_groups.get_mut(&total.group) else { continue };
-            if (group.desired_total..total.desired_total).contains(&group.healthy_allocs) {
+            if (group.desired_total..total.desired_total).contains(&group.healthy_allocs)
+                || total.starts_deadline && group.lacks_deadline()
+            {
                 group.renew_deadline(self.now_ns);
             }
             (group.desired_total, group.desired_canaries) = (total.desired_total, total.desired_canaries);
@@ -110,7 +112,7 @@ impl State {
 /// What an allocation adds to the healthy and to the unhealthy ones of its deployment.
 fn counts(alloc: &Allocation) -> (i64, i64) {
     let counted = !alloc.deployment_id.is_nil();
-    (i64::from(counted && alloc.serves()), i64::from(counted && alloc.verdict() == Some(false)))
+    (i64::from(counted && alloc.runs_healthy()), i64::from(counted && alloc.verdict() == Some(false)))
 }
 
 fn has_crashed(alloc: &Allocation) -> bool {

@@ -14,7 +14,11 @@ impl Tx<'_> {
             return refused;
         }
         if level > self.state.feature_level {
+            let had_named_leaves = self.has_rule(Rule::MeshNamesFollowTheirUse);
             self.state.feature_level = level;
+            if !had_named_leaves && self.has_rule(Rule::MeshNamesFollowTheirUse) {
+                self.keep_todays_leaves();
+            }
             self.adapt_rows();
             if self.has_rule(Rule::StatusesFollowTheLevel) {
                 let pending = self

@@ -60,8 +60,7 @@ impl Tx<'_> {
             tagged_time_ns: self.now_ns,
         };
         let mut job = Job { version_tag: Some(tag), ..(**job).clone() };
-        // Nomad shows a superseded version as pending.
-        if self.state.job(key).is_some_and(|current| current.version != version) {
+        if current.version != version && !self.has_rule(Rule::TagsKeepTheStatus) {
             job.status = JobStatus::Pending;
         }
         self.put_version(job);
@@ -134,7 +133,8 @@ impl Tx<'_> {
                 ..scaled
             };
             let starts = (!job.stop || self.has_rule(Rule::StopsAreVersions)) && !job.launches_children();
-            self.put_next_version(&job, next, true);
+            let counted = scaling.events.iter().filter(|(_, event)| event.count.is_some());
+            self.put_scaled_version(&job, next, counted.map(|(group, _)| group));
             self.keep_submission(key, None);
             self.prune_versions(key);
             if starts {

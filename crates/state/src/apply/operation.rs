@@ -6,6 +6,7 @@ mod deployment_actions;
 mod drain;
 mod evals;
 mod machines;
+mod members;
 mod membership;
 mod mesh;
 mod moves;
@@ -95,12 +96,18 @@ impl Tx<'_> {
                 self.ask_moves(moves);
                 Ok(DONE)
             }
-            Operation::AdvanceMoves { steps, .. } => {
-                self.advance_moves(steps);
+            Operation::HoldAlloc { id, is_held, eval_id } => {
+                self.hold_alloc(*id, *is_held, *eval_id).map(|()| DONE)
+            }
+            Operation::ExcuseMembers { job, job_modify_index, excused } => {
+                self.excuse_members(job, *job_modify_index, excused).map(|()| DONE)
+            }
+            Operation::AdvanceMoves { steps, seen_index, .. } => {
+                self.advance_moves(steps, *seen_index);
                 Ok(DONE)
             }
-            Operation::AdvanceDrains { allocs, nodes, seed, .. } => {
-                self.advance_drains(allocs, nodes, *seed);
+            Operation::AdvanceDrains { allocs, nodes, seed, seen_index, .. } => {
+                self.advance_drains(allocs, nodes, *seed, *seen_index);
                 Ok(DONE)
             }
             Operation::TakeInventory { node_id, restored_index, part } => {

@@ -17,16 +17,20 @@ type Names = (String, String);
 
 /// Changes to the claims of one job. They are gathered so that a plan writes each node once.
 #[derive(Default)]
-struct Changes(BTreeMap<Names, Option<Arc<Allocation>>>);
+struct Changes {
+    writers: BTreeMap<Names, Option<Arc<Allocation>>>,
+    /// The names of the allocations whose new claims are tentative.
+    unstarted: BTreeSet<String>,
+}
 
 impl Changes {
     /// Moves the claim to the allocation's node, or makes it there.
     fn claim(&mut self, names: Names, alloc: &Arc<Allocation>) {
-        self.0.insert(names, Some(alloc.clone()));
+        self.writers.insert(names, Some(alloc.clone()));
     }
 
     fn release(&mut self, name: &str, volume: &str) {
-        self.0.insert((name.to_owned(), volume.to_owned()), None);
+        self.writers.insert((name.to_owned(), volume.to_owned()), None);
     }
 }
 
@@ -91,16 +95,63 @@ impl Tx<'_> {
         let job = self.state.job(&plan.job).filter(|_| self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes));
         let Some(job) = job.cloned() else { return };
         let mut changes = self.follow_writers(&job);
+        let with_data = std::cell::LazyCell::new(|| self.names_with_data(&job));
         for alloc in plan.placements.iter().filter_map(|placement| self.state.alloc(placement.alloc_id)) {
             for volume in self.pinning_volumes(alloc) {
+                let previous = self.state.alloc(alloc.previous_allocation);
+                if self.has_rule(Rule::OnlyStartsPin)
+                    && !with_data.contains(&alloc.name)
+                    && previous.is_none_or(|previous| previous.name == alloc.name)
+                {
+                    changes.unstarted.insert(alloc.name.clone());
+                }
                 // After a lower count, a replacement can have another name than its predecessor.
-                if let Some(previous) = self.state.alloc(alloc.previous_allocation) {
+                if let Some(previous) = previous {
                     changes.release(&previous.name, &volume);
                 }
                 changes.claim((alloc.name.clone(), volume), alloc);
             }
         }
         self.change_claims(&job, changes);
+    }
+
+    /// An operator may have released such a name and copied its data, so its next claim holds even without a start.
+    fn names_with_data(&self, job: &Job) -> BTreeSet<String> {
+        let started = self.state.allocs_of_job(&job.key()).filter(|alloc| alloc.may_have_run());
+        started.map(|alloc| alloc.name.clone()).inserted()
+    }
+
+    /// Makes an allocation's tentative claims firm once it may have written, and ends them if it has ended before that.
+    pub(super) fn settle_tentative_claims(&mut self, alloc: &Allocation) {
+        if alloc.group().is_none_or(|group| group.volumes.is_empty()) {
+            return;
+        }
+        let is_its = |claim: &VolumeClaim| {
+            claim.is_tentative
+                && (&claim.namespace, &claim.job_id, &claim.alloc_name)
+                    == (&alloc.namespace, &alloc.job_id, &alloc.name)
+        };
+        let Some(node) = self.state.node(alloc.node_id).filter(|node| node.volume_claims.iter().any(is_its))
+        else {
+            return;
+        };
+        // A backup does not say what has run since it was saved.
+        let is_restored =
+            |claim: &VolumeClaim| is_its(claim) && claim.create_index < self.state.restored_index;
+        let is_waiting = |other: &Arc<Allocation>| {
+            other.occupies() && other.name == alloc.name && other.namespace == alloc.namespace
+        };
+        let is_firm = alloc.may_have_run() || node.volume_claims.iter().any(is_restored);
+        if !is_firm && (alloc.occupies() || self.state.allocs_of_node(node.id).any(is_waiting)) {
+            return;
+        }
+        let mut node = Node::clone(node);
+        node.volume_claims.retain(|claim| is_firm || !is_its(claim));
+        node.volume_claims
+            .iter_mut()
+            .filter(|claim| is_its(claim))
+            .for_each(|claim| claim.is_tentative = false);
+        self.put_node(node);
     }
 
     /// Releases an allocation that a drain with `-force` or `-unprotect` moves. A sticky volume keeps its claim.
@@ -200,9 +251,9 @@ impl Tx<'_> {
         self.change_claims(job, changes);
     }
 
-    fn change_claims(&mut self, job: &Job, Changes(changes): Changes) {
+    fn change_claims(&mut self, job: &Job, Changes { writers, unstarted }: Changes) {
         let mut by_node = BTreeMap::<NodeId, (BTreeSet<Names>, Vec<VolumeClaim>)>::new();
-        for (names, mut writer) in changes {
+        for (names, mut writer) in writers {
             let claims = self.state.volume_claims(job, Some(&names.0));
             for (node, _) in claims.into_iter().filter(|(_, claim)| claim.volume == names.1) {
                 // A claim that is in the right place keeps its id.
@@ -215,6 +266,7 @@ impl Tx<'_> {
                 namespace: job.namespace.clone(),
                 job_id: job.id.clone(),
                 job_create_index: job.create_index,
+                is_tentative: unstarted.contains(&names.0),
                 alloc_name: names.0,
                 volume: names.1,
                 alloc_id: alloc.id,

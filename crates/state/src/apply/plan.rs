@@ -41,6 +41,7 @@ impl Tx<'_> {
             || self.state.eval(plan.eval_id).is_none_or(|eval| eval.terminal())
             || self.exceeds_quota(plan)
             || self.has_rule(Rule::OvertakenPlansAreStale) && self.is_overtaken(plan, moves)
+            || self.is_overtaken_by_stop(plan)
         {
             result.stale = true;
             return Outcome::Plan(result);
@@ -139,6 +140,16 @@ impl Tx<'_> {
             || moves && reborn
             || plan.in_place.iter().any(ended)
             || !plan.running_deployment.is_nil() && !running
+    }
+
+    /// True if the plan's update counts on a budget that a move or a restart has used since, or if it would fill a place
+    /// that an operator has begun to hold.
+    fn is_overtaken_by_stop(&self, plan: &Plan) -> bool {
+        let updates = plan.stops.iter().any(|stop| stop.why == Some(Leaving::Update));
+        let mut previous =
+            plan.placements.iter().map(|placement| placement.previous).filter(|id| !id.is_nil());
+        updates && self.state.is_budget_used_after(&plan.job, plan.snapshot_index)
+            || previous.any(|id| self.state.alloc(id).is_some_and(|alloc| alloc.is_held()))
     }
 
     /// The nodes on which not all placements still fit, in order. `resources` has those of each placement.

@@ -1,23 +1,38 @@
-//! Gives allocations their turns to restart for a changed template.
+//! Keeps the rounds in which allocations restart for a changed template, and records their turns.
+
+use std::collections::BTreeSet;
 
 use model::alloc::{Restart, RestartReport};
-use model::id::JobKey;
-use model::{Allocation, ClientStatus, TaskGroup};
+use model::id::{AllocId, JobKey};
+use model::{Allocation, TaskGroup};
 
 use super::Tx;
-use crate::Round;
+use crate::{Round, Rule};
 
 impl Tx<'_> {
-    pub(super) fn grant_restarts(&mut self, key: &JobKey) {
+    /// Gives these allocations their turns, unless their rounds have stopped since the leader has decided.
+    pub(super) fn grant_turns(&mut self, key: &JobKey, ids: &BTreeSet<AllocId>) {
+        let Some(job) = self.state.job(key).filter(|job| !job.stop).cloned() else { return };
+        let rounds = self.state.rounds(&job);
+        let due = rounds.values().flat_map(Round::due).filter(|alloc| ids.contains(&alloc.id));
+        let granted: Vec<_> = due.map(|alloc| Allocation::clone(alloc)).collect();
+        for mut alloc in granted {
+            alloc.change_pacing(|pacing| pacing.restart.granted = pacing.restart.wanted);
+            self.put_alloc(Allocation { modify_time_ns: self.now_ns, ..alloc }, true);
+        }
+    }
+
+    pub(super) fn settle_rounds(&mut self, key: &JobKey) {
         if !self.state.allocs.has_open_round(key) {
             return;
         }
         let Some(job) = self.state.job(key).filter(|job| !job.stop).cloned() else { return };
         let rounds = self.state.rounds(&job);
+        let grants = !self.has_rule(Rule::StopsShareOneBudget);
         let steps = job
             .task_groups
             .iter()
-            .filter_map(|group| Some(next_steps(rounds.get(group.name.as_str())?, group)));
+            .filter_map(|group| Some(next_steps(rounds.get(group.name.as_str())?, group, grants)));
         let changes: Vec<_> = steps.flatten().collect();
         drop(rounds);
         for (mut alloc, restart) in changes {
@@ -31,8 +46,8 @@ impl Tx<'_> {
     }
 }
 
-/// The allocations whose part in the round changes now, each with its new part.
-fn next_steps(round: &Round<'_>, group: &TaskGroup) -> Vec<(Allocation, Restart)> {
+/// The allocations whose part in the round changes now, each with its new part. Unless it `grants`, turns are the leader's.
+fn next_steps(round: &Round<'_>, group: &TaskGroup, grants: bool) -> Vec<(Allocation, Restart)> {
     let step = |alloc: &Allocation, change: fn(Restart) -> Restart| (alloc.clone(), change(alloc.restart()));
     let closed =
         |restart: Restart| Restart { judged: restart.judged.max(restart.granted), suspect: false, ..restart };
@@ -43,10 +58,8 @@ fn next_steps(round: &Round<'_>, group: &TaskGroup) -> Vec<(Allocation, Restart)
         steps.extend(round.waiting.iter().map(|alloc| step(alloc, given_up)));
         return steps;
     }
-    let room = group.restarts_at_once().saturating_sub(round.in_turn.len());
-    let answers = |alloc: &Allocation| alloc.client_status != ClientStatus::Unknown;
-    let may_go = |alloc: &Allocation| round.stopped_by.is_empty() || alloc.restart().suspect;
-    let next = round.waiting.iter().filter(|alloc| answers(alloc) && may_go(alloc)).take(room);
+    let room = if grants { group.restarts_at_once().saturating_sub(round.in_turn.len()) } else { 0 };
+    let next = round.due().take(room);
     steps.extend(next.map(|alloc| step(alloc, |restart| Restart { granted: restart.wanted, ..restart })));
     steps
 }

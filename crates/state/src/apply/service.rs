@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::id::{AllocId, JobKey};
+use model::id::{AllocId, JobKey, NodeId};
 use model::service_registration::Details;
-use model::{Allocation, ServiceRegistration};
+use model::{Allocation, ClientStatus, ServiceRegistration};
 
 use super::Tx;
+use crate::Rule;
 use crate::event::Event;
 use crate::outcome::Refusal;
 use crate::row::RowKey;
@@ -32,6 +33,7 @@ impl Tx<'_> {
                 datacenter: datacenter.clone(),
                 job_id: alloc.job_id.clone(),
                 alloc_id: alloc.id,
+                is_lost: false,
                 ..given.clone()
             };
             fresh.insert(services::name(&registration), registration);
@@ -48,6 +50,30 @@ impl Tx<'_> {
         }
         for (name, registration) in fresh {
             self.put_service(&name, registration);
+        }
+    }
+
+    /// Takes the registrations of an allocation that has ended out of the catalogue.
+    ///
+    /// Those of a lost one are remembered, because its tasks may serve on while only their agent is away.
+    pub(super) fn end_services_of(&mut self, alloc: &Allocation) {
+        let may_serve_on = alloc.client_status == ClientStatus::Lost
+            && self.has_rule(Rule::LostServicesAreRemembered)
+            && self.state.node(alloc.node_id).is_some_and(|node| node.is_unreachable());
+        if !may_serve_on {
+            return self.remove_services_of(alloc.id);
+        }
+        for listed in Vec::from_iter(self.state.services_of_alloc(alloc.id).cloned()) {
+            self.remove_service(&services::name(&listed));
+            self.state.services.put(Arc::new(ServiceRegistration { is_lost: true, ..(*listed).clone() }));
+        }
+    }
+
+    /// A node that returns stops its lost allocations, and their ports can go to others.
+    pub(super) fn forget_lost_services_on(&mut self, node: NodeId) {
+        let lost = self.state.allocs_of_node(node).filter(|alloc| alloc.client_status == ClientStatus::Lost);
+        for alloc in Vec::from_iter(lost.map(|alloc| alloc.id)) {
+            self.remove_services_of(alloc);
         }
     }
 
@@ -99,7 +125,9 @@ impl Tx<'_> {
         self.dirty.push(RowKey::service(name));
         self.touch_table(Table::Services);
         self.state.jobs.mark_changed(&JobKey::new(&registration.namespace, &registration.job_id));
-        self.events.push(Event::Service { registration, deleted: true });
+        if !registration.is_lost {
+            self.events.push(Event::Service { registration, deleted: true });
+        }
         true
     }
 }

@@ -2,27 +2,67 @@
 
 use std::sync::Arc;
 
-use model::id::JobKey;
-use model::job::{JobSubmission, Origin, VersionTag};
+use model::id::{DeploymentId, JobKey};
+use model::injected_faults::{self, Bug};
+use model::job::{JobSubmission, KeptFailure, Origin, VersionTag};
 use model::{Deployment, DeploymentStatus, Job};
 
 use super::Tx;
-use crate::Rule;
 use crate::row::RowKey;
 use crate::table::Table;
+use crate::{Gate, Rule};
 
 impl Tx<'_> {
-    /// Stores the version that follows `before`, with its place among the revisions. Every new version of a job that the
-    /// servers make comes through here.
-    pub(super) fn put_next_version(&mut self, before: &Job, mut job: Job, is_same_revision: bool) {
+    /// Stores the version that follows `before`, with its place among the revisions.
+    pub(super) fn put_next_version(&mut self, before: &Job, job: Job, is_same_revision: bool) {
+        self.put_version_after(before, Job { kept_failure: None, ..job }, is_same_revision);
+    }
+
+    /// Stores a version that sets the counts of these groups.
+    pub(super) fn put_scaled_version<'g>(
+        &mut self,
+        before: &Job,
+        job: Job,
+        groups: impl Iterator<Item = &'g String>,
+    ) {
+        let kept_failure = self.failure_to_keep(before).map(|deployment_id| {
+            let mut scaled_groups =
+                before.kept_failure.as_ref().map(|kept| kept.scaled_groups.clone()).unwrap_or_default();
+            scaled_groups.extend(groups.cloned());
+            Box::new(KeptFailure { deployment_id, scaled_groups })
+        });
+        self.put_version_after(before, Job { kept_failure, ..job }, true);
+    }
+
+    /// The failed deployment that a new count must not begin again. If the revision runs everywhere and has only lacked
+    /// room for its count, another count is the remedy.
+    fn failure_to_keep(&self, job: &Job) -> Option<DeploymentId> {
+        if !self.has_rule(Rule::ScalingKeepsFailure)
+            || job.stop
+            || injected_faults::is_active(Bug::ScalingDeploysFailure)
+        {
+            return None;
+        }
+        let deployment = self.state.open_deployment(job)?;
+        let is_stopped = |group| self.state.gate(job, group, Some(deployment)) == Gate::Failed;
+        let only_lacked_room = || {
+            job.kept_failure.is_none()
+                && deployment.shows_that_it_works()
+                && self.state.allocs_of_job(&job.key()).all(|alloc| alloc.terminal() || alloc.is_of(job))
+        };
+        (job.task_groups.iter().any(is_stopped) && !only_lacked_room()).then_some(deployment.id)
+    }
+
+    fn put_version_after(&mut self, before: &Job, mut job: Job, is_same_revision: bool) {
         job.task_groups.share_with(&before.task_groups);
         // A stopped version begins no revision, because no revert returns to it.
         let continues_revision = is_same_revision
             && (before.continues_revision || !before.stop)
             && self.has_rule(Rule::CountsAreNoRevisions);
-        let only_counts = continues_revision && !job.stop && self.may_be_scaled(before);
+        let only_counts =
+            continues_revision && !job.stop && job.kept_failure.is_none() && self.may_be_scaled(before);
         let has_pins = job.task_groups.iter().any(|group| group.pinning_volumes().next().is_some());
-        self.put_job(Job { continues_revision, only_counts, has_worked: false, ..job });
+        self.put_job(Job { continues_revision, only_counts, has_worked: false, excused: None, ..job });
         if has_pins && self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) {
             self.pin_for_version(before);
         }

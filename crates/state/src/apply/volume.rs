@@ -33,7 +33,8 @@ impl Tx<'_> {
             }
             wanted.extend(group.host_volumes(placement.index));
         }
-        node.contested_volume(&wanted, self.state.held_volumes(node.id, stopped)).is_some()
+        !wanted.is_empty()
+            && node.contested_volume(&wanted, self.state.held_volumes(node.id, stopped)).is_some()
     }
 
     /// Records that a new allocation's node is the home of the volumes that its job brings. The node then makes them.
@@ -79,7 +80,12 @@ impl Tx<'_> {
             let Some(node) = self.state.node(alloc.node_id) else { return };
             let is_claimed = node.volume_claims.iter().any(|other| {
                 other.alloc_name == claim.alloc_name
-                    && VolumeClaim { alloc_id: claim.alloc_id, create_index: 0, ..other.clone() } == claim
+                    && VolumeClaim {
+                        alloc_id: claim.alloc_id,
+                        create_index: 0,
+                        is_tentative: false,
+                        ..other.clone()
+                    } == claim
             });
             if node.dynamic_volumes.contains_key(&claim.volume) && !is_claimed {
                 if self.has_rule(Rule::VolumeClaimsKnowTheirOrigin) {
@@ -143,8 +149,7 @@ impl Tx<'_> {
 
 /// The volumes that an allocation brings together with this one, which it cannot leave one at a time.
 fn volumes_beside(job: &model::Job, volume: &str) -> Vec<String> {
-    let digits = volume.rsplit_once('[').and_then(|(_, rest)| rest.strip_suffix(']'));
-    let index = digits.and_then(|digits| digits.parse().ok()).unwrap_or(0);
+    let index = model::alloc::index_in(volume).unwrap_or(0);
     let of_groups = job.task_groups.iter().map(|group| Vec::from_iter(group.own_volumes(index)));
     of_groups.filter(|names| names.iter().any(|name| name == volume)).flatten().collect()
 }

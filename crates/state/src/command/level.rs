@@ -14,7 +14,9 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
-            Command::RegisterJob { job, .. } if job.brings_volumes() => FeatureLevel::RELEASE_0_6,
+            Command::RegisterJob { job, .. } if job.key_of_release_0_6().is_some() => {
+                FeatureLevel::RELEASE_0_6
+            }
             Command::RegisterJob { job, .. } if job.key_of_release_0_5().is_some() => {
                 FeatureLevel::RELEASE_0_5
             }
@@ -80,6 +82,8 @@ impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
             Operation::ChangeMembership { change } => change.needs_level(),
+            Operation::HoldAlloc { .. } | Operation::ExcuseMembers { .. } => FeatureLevel::RELEASE_0_6,
+            Operation::AdvanceMoves { steps, .. } if !steps.restart.is_empty() => FeatureLevel::RELEASE_0_6,
             Operation::TakeConsul
             | Operation::SetConditions { .. }
             | Operation::PutAuthority { .. }

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use model::alloc::AskedMove;
 use model::condition::{Conditions, Subject};
-use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
+use model::id::{AllocId, DeploymentId, EvalId, JobKey, LockId, NodeId};
+use model::job::Excused;
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
 use model::takeover::Inventory;
@@ -101,6 +102,9 @@ pub enum Operation {
         /// Nodes whose drain is complete.
         nodes: Vec<NodeId>,
         seed: Seed,
+        /// The index of the state from which the leader has decided.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seen_index: Option<u64>,
     },
     /// Replaces the mesh's authority if that still has the `modify_index` of this one, which is 0 for the first.
     PutAuthority { authority: Box<model::mesh::Authority> },
@@ -134,8 +138,14 @@ pub enum Operation {
     ChangeAttachments { tenure: u64, changes: Vec<super::csi::AttachmentChange> },
     /// Records the moves of a rebalancing, in their order. `apply` fills in their index and number.
     AskMoves { moves: Vec<(AllocId, AskedMove)> },
-    /// Takes moves and surges a step further, and evaluates their jobs. Leader only.
-    AdvanceMoves { tenure: u64, steps: MoveSteps },
+    /// Takes moves, surges and rolling restarts a step further, and evaluates the jobs that move. Leader only.
+    AdvanceMoves {
+        tenure: u64,
+        steps: MoveSteps,
+        /// The index of the state from which the leader has decided.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seen_index: Option<u64>,
+    },
     /// Takes over a part of what a node has, after the restore that began at `restored_index`.
     TakeInventory { node_id: NodeId, restored_index: u64, part: Box<Inventory> },
     /// Deletes a claim on a sticky volume of this node.
@@ -149,6 +159,10 @@ pub enum Operation {
         /// The provider's ids of a volume and of a node.
         attached: Vec<(String, String)>,
     },
+    /// Stops an allocation of a service and keeps its place empty, or lets that place be filled again.
+    HoldAlloc { id: AllocId, is_held: bool, eval_id: EvalId },
+    /// Lets the paced stops of this version of a job go on without some of its members.
+    ExcuseMembers { job: JobKey, job_modify_index: u64, excused: Excused },
 }
 
 impl Operation {
@@ -173,10 +187,13 @@ impl Operation {
 pub struct MoveSteps {
     /// Allocations whose asked move begins now.
     pub begin: Vec<AllocId>,
-    /// Surging allocations that may stop.
+    /// Surging allocations that may stop, or that go on without the surge.
     pub finish: Vec<AllocId>,
     /// Allocations that stay after all.
     pub cancel: Vec<AllocId>,
+    /// Allocations that get their turn in a rolling restart.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<AllocId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -53,7 +53,9 @@ impl Cause {
             },
             Operation::AdvanceDrains { nodes, .. } if nodes.is_empty() => Cause::AllocTransition,
             Operation::DrainNode { .. } | Operation::AdvanceDrains { .. } => Cause::NodeDrain,
-            Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } => Cause::AllocTransition,
+            Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } | Operation::HoldAlloc { .. } => {
+                Cause::AllocTransition
+            }
             Operation::PurgeNode { .. } | Operation::ReclaimNode { .. } => Cause::NodeRemoval,
             _ => Cause::Other,
         }

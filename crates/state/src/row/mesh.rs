@@ -20,7 +20,10 @@ impl State {
     pub(super) fn mesh_row(&self, key: &RowKey) -> Option<Vec<u8>> {
         match str::from_utf8(&key.bytes[1..]).ok()? {
             "" => self.mesh.authority.as_deref().map(encode),
-            name => self.mesh.intentions.get(name).map(|intention| encode(&**intention)),
+            name => {
+                let found = self.mesh.intentions.get(name).or_else(|| self.mesh.set_aside.get(name));
+                found.map(|intention| encode(&**intention))
+            }
         }
     }
 
@@ -29,6 +32,7 @@ impl State {
             .authority
             .iter()
             .map(|_| "")
+            .chain(self.mesh.set_aside.names().map(String::as_str))
             .chain(self.mesh.intentions.names().map(String::as_str))
             .map(RowKey::mesh)
     }

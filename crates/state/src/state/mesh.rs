@@ -15,6 +15,8 @@ pub(crate) struct Mesh {
     pub(crate) authority: Option<Arc<Authority>>,
     /// By [`intention_key`].
     pub(crate) intentions: Named<Intention>,
+    /// The denies for a destination that a team awaited and another has taken, by [`set_aside_key`]. They are not in force.
+    pub(crate) set_aside: Named<Intention>,
     /// For each name that intentions hold for a namespace, the keys of those.
     holders: OrdMap<String, OrdSet<String>>,
 }
@@ -22,6 +24,12 @@ pub(crate) struct Mesh {
 impl Mesh {
     /// Stores an intention, or with `None` removes it.
     pub(crate) fn set_intention(&mut self, key: &str, new: Option<Arc<Intention>>) {
+        if key.starts_with(SET_ASIDE) {
+            return match new {
+                Some(new) => self.set_aside.put(key, new),
+                None => drop(self.set_aside.remove(key)),
+            };
+        }
         for (intention, present) in [(&self.intentions.remove(key), false), (&new, true)] {
             for party in intention.iter().flat_map(|intention| held_by(intention)) {
                 note_in(&mut self.holders, party.name.clone(), &key.to_owned(), present);
@@ -34,7 +42,15 @@ impl Mesh {
 }
 
 fn held_by(intention: &Intention) -> impl Iterator<Item = &Party> {
-    [&intention.source, &intention.destination].into_iter().filter(|party| !party.namespace.is_empty())
+    let parties = [&intention.source, &intention.destination].into_iter();
+    parties.filter(|party| !party.namespace.is_empty() && !party.is_awaited)
+}
+
+/// No destination begins with this.
+const SET_ASIDE: char = '\0';
+
+pub(crate) fn set_aside_key(namespace: &str, source: &str, destination: &str) -> String {
+    format!("{SET_ASIDE}{namespace}\0{}", intention_key(source, destination))
 }
 
 pub(crate) fn intention_key(source: &str, destination: &str) -> String {
@@ -49,6 +65,19 @@ impl State {
 
     pub fn intentions(&self) -> impl Iterator<Item = &Arc<Intention>> {
         self.mesh.intentions.starting_with("")
+    }
+
+    /// The denies that wait until their team gets the name of their destination.
+    pub fn intentions_set_aside(&self) -> impl Iterator<Item = &Arc<Intention>> {
+        self.mesh.set_aside.starting_with("")
+    }
+
+    /// The namespaces whose intentions name a service that they do not run yet. One may come several times.
+    pub fn namespaces_awaiting<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a str> {
+        let parties = self.intentions().flat_map(|one| [&one.source, &one.destination]);
+        parties
+            .filter(move |party| party.is_awaited && party.name == name)
+            .map(|party| party.namespace.as_str())
     }
 
     /// Those with exactly this destination.
@@ -68,9 +97,18 @@ impl State {
 
     /// The sidecars and native instances that take a service's calls.
     pub fn mesh_instances(&self, name: &str) -> Vec<&Arc<ServiceRegistration>> {
+        self.entrances(name).filter(|one| !one.is_lost).collect()
+    }
+
+    /// The same, and those of lost allocations that are [unattended](Self::is_unattended).
+    pub fn mesh_instances_that_may_run(&self, name: &str) -> Vec<&Arc<ServiceRegistration>> {
+        self.entrances(name).filter(|one| self.may_run(one)).collect()
+    }
+
+    fn entrances<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> {
         let of_sidecars = format!("{name}{SIDECAR_SUFFIX}");
-        let named = self.services_everywhere(name).chain(self.services_everywhere(&of_sidecars));
-        named.filter(|one| one.entrance().is_some_and(|(service, _)| service == name)).collect()
+        let named = self.services.everywhere(name).chain(self.services.everywhere(&of_sidecars));
+        named.filter(move |one| one.entrance().is_some_and(|(service, _)| service == name))
     }
 
     /// The names in the mesh that jobs have, each with its namespace.
@@ -85,6 +123,12 @@ impl State {
     /// True if a job or a running instance has this name in the mesh.
     pub fn has_mesh_service(&self, name: &str) -> bool {
         self.jobs.links.mesh_names.contains_key(name) || !self.mesh_instances(name).is_empty()
+    }
+
+    /// True if the jobs that have this name in the mesh have it only for gateways.
+    pub fn is_mesh_gateway(&self, name: &str) -> bool {
+        let is_gateway = |key| self.job(key).is_some_and(|job| job.is_only_gateway(name));
+        self.jobs.links.mesh_names.get(name).is_some_and(|jobs| jobs.iter().all(is_gateway))
     }
 
     /// The intention that holds a name, if nothing else does.

@@ -26,7 +26,41 @@ pub struct Round<'a> {
     pub given_up: Vec<&'a Arc<Allocation>>,
 }
 
+impl<'a> Round<'a> {
+    /// The waiting allocations that may restart as far as the round is concerned.
+    pub fn due(&self) -> impl Iterator<Item = &'a Arc<Allocation>> {
+        self.waiting.iter().copied().filter(|alloc| {
+            alloc.client_status != ClientStatus::Unknown
+                && (self.stopped_by.is_empty() || alloc.restart().suspect)
+        })
+    }
+}
+
 impl State {
+    /// The jobs with a rolling restart that is not over, each once for every allocation that keeps it open.
+    pub fn jobs_with_open_rounds(&self) -> impl Iterator<Item = &JobKey> {
+        self.allocs.in_open_round.iter().map(|(key, _)| key)
+    }
+
+    /// True if the job's last evaluation has left allocations of this group without a node.
+    pub fn has_unplaced(&self, job: &Job, group: &str) -> bool {
+        let counts = self.job_summary(&job.key()).and_then(|summary| summary.groups.get(group));
+        counts.is_some_and(|counts| counts.queued > 0)
+    }
+
+    pub fn has_open_round(&self, key: &JobKey) -> bool {
+        self.allocs.has_open_round(key)
+    }
+
+    /// True if a paced stop has taken one of the job's allocations after the state with this index. A decision from that
+    /// state has then counted on a budget that is gone.
+    pub(crate) fn is_budget_used_after(&self, key: &JobKey, index: u64) -> bool {
+        // The command that asks has raised the index already.
+        self.has_rule(crate::Rule::StopsShareOneBudget)
+            && index.saturating_add(1) < self.index()
+            && self.allocs_of_job(key).any(|alloc| alloc.was_taken_after(index))
+    }
+
     /// A queued child's place, from 1.
     pub fn queue_position(&self, job: &Job) -> Option<usize> {
         let entry = (job.hold.as_ref().filter(|_| job.is_queued())?.queued_index, job.key());

@@ -59,7 +59,7 @@ impl State {
             let planted =
                 injected_faults::is_active(Bug::EndedCountsAsHealthy) && alloc.verdict() == Some(true);
             let node = if alloc.job.kind == JobType::System { alloc.node_id } else { NodeId::NIL };
-            if planted || alloc.serves() && counts(alloc) {
+            if planted || alloc.runs_healthy() && counts(alloc) {
                 // A canary may share its name with an allocation that was updated in place. The index spares most
                 // comparisons of names.
                 let name = (alloc.index(), &alloc.name, node);

@@ -27,7 +27,9 @@ impl State {
         }
         // While a rollout is under way or has failed, a name's last allocation says which version replaces it.
         let last = wanted && job.kind == JobType::Service && !replaced;
-        if last && job.hold.is_some() {
+        if last && job.hold.is_some()
+            || !replaced && alloc.holding().is_some() && job.group(&alloc.task_group).is_some()
+        {
             return true;
         }
         self.deployments_of_job(&key).any(|deployment| match deployment.status {

@@ -95,6 +95,12 @@ impl Revisions<'_> {
         Some((stable, scaled))
     }
 
+    /// True if an automatic revert would find another revision to return to.
+    pub fn can_revert(self) -> bool {
+        !self.changes_only_counts()
+            && self.stable().is_some_and(|(stable, _)| !stable.same_revision(self.wanted))
+    }
+
     /// The number of the newest stable version in which this group may run.
     pub fn stable_with(self, group: &str) -> Option<u64> {
         let has_group = |job: &Job| job.group(group).is_some_and(|group| !job.holds(group));

@@ -29,9 +29,10 @@ impl Source for Catalog {
     fn nodes(&self, query: &NodeQuery) -> Option<Result<Value, String>> {
         Some(match (self, query) {
             (Catalog::Refusing, _)
-            | (_, NodeQuery::Mesh(_) | NodeQuery::MayHaveLeaf(_) | NodeQuery::Routes(_)) => {
-                Err("too old".to_owned())
-            }
+            | (
+                _,
+                NodeQuery::Mesh(_) | NodeQuery::MayHaveLeaf(_) | NodeQuery::Routes(_) | NodeQuery::Ingress(_),
+            ) => Err("too old".to_owned()),
             (_, NodeQuery::Datacenters) => Ok(json!(["east", "west"])),
             (_, NodeQuery::All) => Ok(json!([node("a", "west"), node("b", "east"), node("c", "east")])),
             (_, NodeQuery::One(name)) => Ok(if name.is_empty() { with_services("c") } else { Value::Null }),

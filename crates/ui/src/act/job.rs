@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::attention::Acknowledged;
 use api::job_actions::DispatchResponse;
 use model::wire::Blob;
 use model::{ClientStatus, ErrorCode, Job, JobKey};
@@ -70,8 +71,20 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
         "launch" => put("/periodic/force", json!({})),
         "dispatch" => dispatch(cx, job),
         "restart" => restart(cx, &key),
+        "acknowledge" => acknowledge(cx, &key),
         _ => Err(unknown(cx)),
     }
+}
+
+fn acknowledge(cx: &Context, key: &JobKey) -> Result<String, Interrupt> {
+    let (id, namespace) = (encode(key.id()), encode(key.namespace()));
+    let target = format!("/v1/operator/attention/acknowledge/{id}?namespace={namespace}");
+    let Acknowledged { kinds } = cx.ask(Call::put(target, &json!({})))?;
+    if kinds.is_empty() {
+        let reason = "Nothing was acknowledged, because the job has no condition about a past event.";
+        return Err(Interrupt::Refused(409, reason.to_owned()));
+    }
+    Ok(cx.url.with(&[]))
 }
 
 fn dispatch(cx: &Context, job: &Job) -> Result<String, Interrupt> {

@@ -37,6 +37,14 @@ pub(crate) fn of_condition(condition: &Conditions, next_attempt_ns: i64) -> Mark
     }
 }
 
+/// The names of the job's conditions that are about a past event, and that `job acknowledge` would end.
+pub(crate) fn past_events(state: &State, job: &Job, now_ns: i64) -> Vec<&'static str> {
+    let signs = explain::signs(state, job, now_ns).unwrap_or_default();
+    let open = explain::job_condition(state, job).map(|conditions| conditions.each()).unwrap_or_default();
+    let is_past = |kind: &ConditionKind| signs.iter().any(|sign| sign.kind == *kind && sign.occurrence != 0);
+    open.iter().map(|own| own.kind).filter(is_past).map(ConditionKind::as_str).collect()
+}
+
 /// What the job, its deployment and the drains of its nodes wait for, unless [`of_job`] says it already.
 pub(crate) fn waits(state: &State, job: &Job, health: Health) -> Vec<String> {
     let deployment = explain::deployment_wait(state, job).filter(|_| {

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
 };
+use api::ingress::status::IngressHost;
 use maud::{Markup, html};
 use model::condition::ConditionKind;
 use model::job::Dependency;
@@ -18,10 +19,10 @@ use crate::overview::kind;
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
 use crate::part::text::{address, card, command_in, counted, external_link, facts, link, pairs, time};
-use crate::part::{allocations, deployment, multiregion, why};
+use crate::part::{allocations, deployment, hosts, multiregion, why};
 use crate::{Context, Page, url};
 
-/// The most images or addresses in the overview.
+/// The most images, hosts or addresses in the overview.
 const LISTED_MAX: usize = 6;
 const TABS: [(&str, &str); 10] = [
     ("Overview", ""),
@@ -110,6 +111,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
     let (key, health) = (job.key(), cx.row_of(job).health_in(cx.state));
     let allocs = cx.allocs_of(job);
     let rollout = cx.state.latest_deployment(&key);
+    let hosts = hosts::of_job(cx, job);
     html! {
         @if let Some(region) = multiregion::failed_region(cx, job) {
             p #reason .notice.unplaced { (multiregion::blocked_by(job, region)) }
@@ -121,6 +123,8 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
                 }
             }
         }
+        @for reason in (cx.host_troubles)(job) { p.notice.failed { (reason) } }
+        @if health.needs_attention() || hosts::has_dropped(&hosts) { (acknowledgment(cx, job, &hosts)) }
         @if let Some(alloc) = &allocs.worst { (super::logs::last_errors(cx, alloc)) }
         @for wait in reason::waits(cx.state, job, health) { p.notice { (wait) } }
         @for status in (cx.autoscaler_status)(job) { p.notice { (status) } }
@@ -133,6 +137,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
             @if allocs.counts.total() > 0 { (current_allocations(cx, job)) }
             (details(cx, job))
         }
+        (hosts::table(cx, &hosts))
         @if job.launches_children() { (card("Launched jobs", children(cx, job))) }
         @else {
             (card("Task groups", html! {
@@ -141,6 +146,23 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
             (card("Allocations", allocations::table(cx, allocs.all.iter().collect())))
         }
         (pairs("Meta", &job.meta))
+    }
+}
+
+/// The button for the conditions about past events. What is still going wrong cannot be acknowledged.
+fn acknowledgment(cx: &Context, job: &Job, hosts: &[IngressHost]) -> Markup {
+    if !cx.may(&job.namespace, &[SubmitJob]) {
+        return html! {};
+    }
+    let mut kinds = reason::past_events(cx.state, job, cx.now_ns);
+    kinds.extend(hosts::has_dropped(hosts).then_some(ConditionKind::HostDropped.as_str()));
+    let command = command_in(&job.namespace, "job acknowledge", &[&job.id]);
+    html! {
+        @if !kinds.is_empty() {
+            div #acknowledge .actions {
+                (form::button(cx, &format!("Acknowledge: {}", kinds.join(", ")), "job-acknowledge", &[], &command))
+            }
+        }
     }
 }
 
@@ -171,12 +193,14 @@ fn details(cx: &Context, job: &Job) -> Markup {
             ("Type", &kind(job)),
             ("Version", &job.version),
             ("Image", &images(job)),
+            ("Hosts", &asked_hosts(job)),
             ("Addresses", &addresses(cx, job)),
             ("Priority", &job.priority),
             ("Namespace", &job.namespace),
             ("Node pool", &job.node_pool),
             ("Datacenters", &job.datacenters.join(", ")),
             ("Submitted", &time(job.submit_time_ns)),
+            ("Last deployment", &deployment::last(cx, job)),
             ("Schedule", &schedule.join(", ")),
             ("Next launch", &time(next_ns.unwrap_or(0))),
             ("Last forced", &time(job.forced_ns)),
@@ -194,6 +218,12 @@ fn images(job: &Job) -> Markup {
     let tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
     let names: BTreeSet<_> = tasks.filter_map(|task| task.config.get("image")?.as_str()).inserted();
     first_few(names.into_iter().map(|name| html! { code { (name) } }))
+}
+
+fn asked_hosts(job: &Job) -> Markup {
+    let places = api::ingress::services(job).flat_map(|service| api::ingress::places(&service.tags));
+    let places: BTreeSet<_> = places.inserted();
+    first_few(places.into_iter().map(hosts::link))
 }
 
 /// A sidecar's port takes only calls from the mesh.

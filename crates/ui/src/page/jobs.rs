@@ -7,6 +7,7 @@ use model::condition::ConditionKind;
 
 use crate::health::{Health, reason};
 use crate::overview::JobRow;
+use crate::part::hosts;
 use crate::part::mark::mark;
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, job_link, node_link};
@@ -48,7 +49,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
             placeholder="Expression, such as Priority == 50";
     };
     let warns_of_backups = !cx.backup_warnings.is_empty() && cx.rights.allows(Need::OperatorRead);
-    let servers = super::servers::warnings(cx);
+    let (servers, hosts) = (super::servers::warnings(cx), hosts::warnings(cx));
     let body = html! {
         (unreachable_clients(cx))
         (impaired_clients(cx))
@@ -58,12 +59,13 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         @if let Some(error) = error {
             p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
         }
-        @if !troubled.is_empty() || warns_of_backups || servers.is_some() {
+        @if !troubled.is_empty() || warns_of_backups || servers.is_some() || hosts.is_some() {
             (card("Needs attention", html! {
                 @if warns_of_backups {
                     div #backup { @for warning in cx.backup_warnings { p.notice.failed { (warning) } } }
                 }
                 @if let Some(servers) = servers { (servers) }
+                @if let Some(hosts) = hosts { (hosts) }
                 @if !troubled.is_empty() { (attention(cx, &troubled)) }
             }))
         }

@@ -2,6 +2,7 @@
 
 pub(crate) mod csi_volumes;
 pub(crate) mod plugins;
+mod users;
 
 use acl::Capability::HostVolumeRead;
 use maud::html;
@@ -39,6 +40,7 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
         .by(|(_, one)| Key::Text(&one.name))
         .status(|(_, one)| &one.state)
         .column("Client", |(node, _)| node_link(cx, node.id))
+        .column("Used by", |(node, one)| users::of_host_volume(cx, node.id, &one.name))
         .text("Namespace", |(_, one)| &one.namespace)
         .minor()
         .text("Plugin", |(_, one)| &one.plugin_id)
@@ -51,9 +53,11 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
         Table::new("static host volumes", &configured, |(node, one)| format!("{}{}", node.id, one.name))
             .text("Name", |(_, one)| &one.name)
             .column("Client", |(node, _)| node_link(cx, node.id))
+            .column("Used by", |(node, one)| users::of_host_volume(cx, node.id, &one.name))
             .text("Path", |(_, one)| &one.path)
             .minor()
-            .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" });
+            .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" })
+            .minor();
     Ok(frame().body(html! {
         (form::filters(cx, "Search volumes", &[("Namespace", "namespace", &cx.namespaces())], html! {}))
         (csi_volumes::waits(cx))
@@ -78,6 +82,7 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
         ("ID", &html! { code { (volume.id) } }),
         ("Namespace", &volume.namespace),
         ("Client", &node_link(cx, node.id)),
+        ("Used by", &users::of_host_volume(cx, node.id, &volume.name)),
         ("Plugin", &volume.plugin_id),
         ("Path", &volume.host_path),
         ("Capacity", &html! { @if volume.capacity_bytes > 0 { (bytes(volume.capacity_bytes)) } }),

@@ -2,7 +2,7 @@
 
 use acl::Capability::{FailDeployment, PauseDeployment, PromoteDeployment, SubmitJob, UnblockDeployment};
 use maud::{Markup, html};
-use model::{Deployment, DeploymentStatus};
+use model::{Deployment, DeploymentStatus, Job};
 use scheduler::explain::awaits_promotion;
 
 use super::form::{self, Confirm};
@@ -10,7 +10,7 @@ use super::mark::mark;
 use super::table::Table;
 use super::text::{card, command_in, time};
 use super::usage::{bar, percent};
-use crate::Context;
+use crate::{Context, url};
 
 /// The status in a word. `running` is reworded, because its green mark would say that all is well.
 pub(crate) fn state(deployment: &Deployment) -> &'static str {
@@ -20,6 +20,18 @@ pub(crate) fn state(deployment: &Deployment) -> &'static str {
         DeploymentStatus::Running if unhealthy => "unhealthy",
         DeploymentStatus::Running => "in progress",
         status => status.as_str(),
+    }
+}
+
+/// The job's newest deployment in one line; nothing if it has none.
+pub(crate) fn last(cx: &Context, job: &Job) -> Markup {
+    let key = job.key();
+    html! {
+        @if let Some(last) = cx.state.latest_deployment(&key) {
+            (mark(state(last))) " · "
+            a href={ (url::job(&key)) "/deployments" } title=(last.status_description) { "version " (last.job_version) }
+            " · " (time(last.create_time_ns))
+        }
     }
 }
 

@@ -5,14 +5,33 @@ use maud::{Markup, html};
 /// The class of the stylesheet for a state's word.
 pub(crate) fn tone(word: &str) -> &'static str {
     match word {
-        "running" | "in use" | "ready" | "alive" | "healthy" | "success" => "running",
+        "running" | "ok" | "in use" | "ready" | "alive" | "healthy" | "success" => "running",
         "complete" | "successful" => "complete",
-        "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable"
-        | "cannot write" | "address changed" | "cannot start" | "crash loop" | "not running"
-        | "last run failed" | "unavailable" => "failed",
+        "failed"
+        | "degraded"
+        | "deployment failed"
+        | "down"
+        | "unhealthy"
+        | "failure"
+        | "unreachable"
+        | "cannot write"
+        | "address changed"
+        | "cannot start"
+        | "crash loop"
+        | "not running"
+        | "last run failed"
+        | "unavailable"
+        | "refused"
+        | "not renewed"
+        | "dropped"
+        | "order failed"
+        | "bad certificate"
+        | "requests fail"
+        | "no healthy instance"
+        | "no proxy runs" => "failed",
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
         | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" | "clock is off"
-        | "launch skipped" | "disk not migrated" => "unplaced",
+        | "maintenance" | "launch skipped" | "disk not migrated" | "expires soon" => "unplaced",
         "lost" | "disconnected" => "lost",
         "stopped" | "dead" | "scaled down" | "canceled" | "cancelled" | "left" => "stopped",
         _ => "pending",

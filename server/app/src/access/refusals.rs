@@ -68,6 +68,6 @@ fn source_and_brief(refusal: Refusal) -> Option<(Source, &'static str)> {
         | UnknownRootKey | ActiveRootKey | AclBootstrapped { .. } | AclObjectDeleted { .. }
         | AclRoleExists { .. } | DefaultAuthMethodExists { .. } | RootKeyInUse | RestoreInterrupted
         | RestoreRefused { .. } | WrongNodeSecret | Forbidden { .. } | DeploymentHasStatus { .. }
-        | UnknownVolumeClaim | NamespaceInUse { .. } | Volume { .. } => return None,
+        | CannotHold { .. } | NotHeld | UnknownVolumeClaim | NamespaceInUse { .. } | Volume { .. } => return None,
     })
 }

@@ -29,6 +29,8 @@ impl Attentions<'_> {
             let subject = Subject::Job(one.key());
             let stored = state.condition(&subject);
             let mut each = acknowledged(&signs, now_ns);
+            // A server of an older release could not read the command.
+            each.retain(|own| state.has_level(own.kind.needs_level()));
             if each.is_empty() {
                 continue;
             }
@@ -50,6 +52,9 @@ impl Attentions<'_> {
             self.app
                 .operate(Operation::SetConditions { tenure: state.tenure(), changes: changes.to_vec() })
                 .await?;
+        }
+        if self.app.ingress().acknowledge_dropped(&state, job).await? {
+            kinds.push(ConditionKind::HostDropped);
         }
         Ok(kinds)
     }

@@ -5,6 +5,7 @@ use controllers::health;
 use model::condition::{
     CLOCK_OFF_SECONDS, ConditionKind, Conditions, Delay, Fault, Subject, SubjectType, skew_in_words,
 };
+use model::id::DEFAULT_NAMESPACE;
 use raft::Member;
 use sorting::{Inserted, SliceOrder};
 
@@ -32,7 +33,42 @@ impl Attentions<'_> {
             let conditions = Conditions::present(state.condition(&Subject::Server(name.clone())), evident)?;
             Some(Item::new(SubjectType::Server, name, conditions))
         });
-        items.collect()
+        items.chain(self.servers_without_notifications()).collect()
+    }
+
+    /// Any server may lead tomorrow, and one that lacks the block of the others would post nothing.
+    fn servers_without_notifications(self) -> Vec<Item> {
+        let (with, without) = self.servers_by_notifications_block();
+        let has_settings =
+            self.app.state().variable(DEFAULT_NAMESPACE, acl::NOTIFICATIONS_VARIABLE).is_some();
+        let Some(other) = with.first().filter(|_| !has_settings) else { return Vec::new() };
+        let warning = |name: String| {
+            let reason = format!(
+                "Server {name} posts no notifications while it leads, because it lacks the block server.notifications, \
+                 which server {other} has. Run `drover setup notifications`, or give every server that block."
+            );
+            Item::new(SubjectType::Server, name, Fault { kind: ConditionKind::WebhookFails, reason })
+        };
+        without.into_iter().map(warning).collect()
+    }
+
+    /// The names of the servers that have the block `notifications`, and of those that are known to lack it. A silent
+    /// server counts with its last report, because its failure may be what has made another one lead.
+    pub(crate) fn servers_by_notifications_block(self) -> (Vec<String>, Vec<String>) {
+        let (mut with, mut without) = (Vec::new(), Vec::new());
+        for Member { id, name, .. } in self.app.raft.members() {
+            let has_block = if id == self.app.raft.server_id() {
+                Some(self.app.options.notifications.is_some())
+            } else {
+                self.app.servers().seen(id).condition.has_notifications
+            };
+            match has_block {
+                Some(true) => with.push(name),
+                Some(false) => without.push(name),
+                None => {}
+            }
+        }
+        (with, without)
     }
 
     pub(crate) fn server_faults(self) -> ServerFaults {

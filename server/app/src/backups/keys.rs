@@ -7,13 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use gotext::text_file::{ReadError, TextFile};
-use raft::SavedSnapshot;
+use snapshot_file::{SavedSnapshot, SnapshotKey};
 use sorting::Inserted;
 use state::State;
 
 use super::notes::{self, Saved};
 use crate::keys::keystore::Secrets;
-use crate::keys::keystore::snapshot_key::SnapshotKey;
 use crate::requests::error::ApiError;
 use crate::{Backups, Keys};
 
@@ -74,8 +73,9 @@ impl Keys<'_> {
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
     fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
         let held = state.root_keys().filter_map(|root_key| self.app.keystore.get(&root_key.id));
-        let sealed: Option<_> =
-            held.flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.app.mint, &secrets))).collect();
+        let sealed: Option<_> = held
+            .flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.app.mint, secrets.file())))
+            .collect();
         sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
     }
 

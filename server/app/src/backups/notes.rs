@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use proto::v1::BackupReport;
 use serde::{Deserialize, Serialize};
+use snapshot_file::SnapshotKey;
 use workdir::{Loaded, StateFile};
 
 use crate::App;
-use crate::keys::keystore::snapshot_key::SnapshotKey;
 
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 /// Beside the directory of the root keys.

@@ -11,13 +11,12 @@ use std::time::Duration;
 
 use api::snapshot::RestoreReport;
 use model::id::Seed;
-use raft::{SnapshotArchive, SnapshotError};
+use snapshot_file::{SnapshotArchive, SnapshotError, SnapshotKey};
 use state::command::restore::chain;
 use state::{Command, Outcome, Refusal, RestoreStep, RestoredRow};
 use tokio::sync::mpsc;
 
 pub use self::report::status;
-use crate::keys::keystore::snapshot_key::SnapshotKey;
 use crate::requests::error::ApiError;
 use crate::{Backups, CommandError};
 

@@ -46,7 +46,7 @@ pub(crate) struct Registration {
 }
 
 impl Jobs<'_> {
-    /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
+    /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` replaces the job's.
     pub(crate) async fn admit_registration(
         self,
         caller: &Caller,
@@ -67,8 +67,7 @@ impl Jobs<'_> {
             return Err(ApiError::Refused("job can't be submitted with 'Dispatched' set".into()));
         }
         let dropped = job.dropped_keys();
-        let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
-        let mut job = self.canonicalize(caller, job, namespace.or(body_namespace))?;
+        let mut job = self.canonicalize(caller, job, namespace)?;
         if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
             return Err(ApiError::BadRequest(
                 "Task groups with job type system do not support scaling blocks".into(),
@@ -101,6 +100,7 @@ impl Jobs<'_> {
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(caller, &job));
         warnings.extend(self.keeps_the_broken(&job));
+        warnings.extend(self.keeps_idle_members(caller, &job));
         warnings.extend(self.app.mesh().upstream_warnings(caller, &job));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));

@@ -7,8 +7,8 @@ use crate::{CommandError, Jobs};
 impl Jobs<'_> {
     /// Refuses a job with a setting that the cluster's level would accept and then not honour.
     pub(crate) async fn require_level_for(self, job: &Job) -> Result<(), CommandError> {
-        if job.brings_volumes() {
-            self.app.servers().require_level(FeatureLevel::RELEASE_0_6, "volume.create").await?;
+        if let Some(key) = job.key_of_release_0_6() {
+            self.app.servers().require_level(FeatureLevel::RELEASE_0_6, key).await?;
         }
         if let Some(key) = job.key_of_release_0_5() {
             self.app.servers().require_level(FeatureLevel::RELEASE_0_5, key).await?;

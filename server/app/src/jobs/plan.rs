@@ -129,6 +129,7 @@ impl Jobs<'_> {
             failed,
             self.retry_warning(caller, &job),
             self.keeps_the_broken(&job),
+            self.keeps_idle_members(caller, &job),
             self.dependency_warnings(caller, &job),
             self.app.mesh().upstream_warnings(caller, &job),
             self.region_warnings(&job),
@@ -177,6 +178,14 @@ fn plan(
         let mut unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
         warnings.extend(unplaced.find_map(|group| scheduler::explain::pinned_wait(&state, job, group)));
         warnings.extend(scheduler::explain::data_warnings(&state, job));
+        let waits =
+            decision.waits.iter().filter_map(|wait| scheduler::explain::stop_warning(&state, job, wait));
+        warnings.extend(super::members::readable(
+            &caller,
+            job,
+            waits.collect(),
+            "The update waits for members of the job that do not serve.",
+        ));
     }
     let unplaced = Vec::from_iter(decision.eval.failed_tg_allocs.keys().map(String::as_str));
     let overlaps = effects::overlaps(&state, &caller, job, existing.as_deref(), &unplaced);

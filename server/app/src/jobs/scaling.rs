@@ -71,10 +71,14 @@ impl Jobs<'_> {
             self.admit_counts(caller, &job, &scaling)?;
             warnings =
                 self.app.policies().judge_scaling(caller, &job, &scaling, asked.policy_override).await?;
+            warnings
+                .extend(scaling.applied_to(&job).iter().flat_map(|new| self.keeps_idle_members(caller, new)));
         }
+        let has_counts = scaling.has_counts();
         // Requests that wait for their commit would each keep an old version in memory.
         drop(job);
         let written = self.operate_job(self.scaling_operation(scaling)).await?;
+        warnings.extend(self.app.state().job(&key).filter(|_| has_counts).and_then(|job| kept_failure(job)));
         Ok(JobWriteResult {
             mistakes: Vec::new(),
             warnings: warnings_text(&[warnings, self.hold_warnings(caller, &key)].concat()),
@@ -161,7 +165,14 @@ fn takes_back_a_raise(state: &State, job: &Job, scaled: &Job) -> bool {
 }
 
 /// Checks the parts of a scaling request that do not depend on the job.
-pub fn check_scaling_request(request: &ScaleRequest) -> Result<(), String> {
+pub fn check_scaling_request(request: &ScaleRequest, key: &JobKey) -> Result<(), String> {
+    let differs =
+        |field, own: &str| request.target.get(field).is_some_and(|named| !named.is_empty() && named != own);
+    if differs("Job", key.id()) {
+        return Err("job ID in payload did not match URL".to_owned());
+    } else if differs("Namespace", key.namespace()) {
+        return Err("namespace in payload did not match header".to_owned());
+    }
     if request.target.get("Group").is_none_or(String::is_empty) {
         return Err("missing task group name for scaling action".to_owned());
     }
@@ -191,4 +202,12 @@ fn check_scaling(job: &Job, group: &str, count: Option<i64>) -> Result<(), Strin
         Some(min) => Err(format!("group count was less than scaling policy minimum: {count} < {min}")),
         None => Ok(()),
     }
+}
+
+fn kept_failure(job: &Job) -> Option<String> {
+    job.kept_failure.as_ref().map(|_| {
+        "The job's last deployment has failed, so only the count changes. New allocations get the last stable version, if \
+         there is one. `drover job explain` says what has failed."
+            .to_owned()
+    })
 }

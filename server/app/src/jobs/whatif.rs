@@ -185,7 +185,8 @@ impl Simulation<'_> {
         let allocs = self.state.allocs_of_node(node_id).filter(|alloc| !alloc.terminal());
         let allocs = allocs.map(|alloc| alloc.id).collect();
         let (tenure, seed) = (self.state.tenure(), self.app.seed());
-        let operation = Operation::AdvanceDrains { tenure, allocs, nodes: Vec::new(), seed };
+        let operation =
+            Operation::AdvanceDrains { tenure, allocs, nodes: Vec::new(), seed, seen_index: None };
         self.apply(Command::Operate { operation }).map(drop)
     }
 

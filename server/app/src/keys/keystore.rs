@@ -4,7 +4,6 @@
 //! (`keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
 
 mod signing_key;
-pub mod snapshot_key;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,8 +11,6 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use aes_gcm::aead::{Aead, Payload};
-use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey};
@@ -25,10 +22,8 @@ use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
 use runtime::Mint;
 use serde::{Deserialize, Serialize};
+use snapshot_file::cipher::{open, seal};
 use workdir::{Damage, Loaded, StateFile};
-
-/// Size of a nonce, bytes.
-const NONCE: usize = 12;
 
 /// The directory of root keys.
 pub struct Keystore {
@@ -203,17 +198,4 @@ impl Secrets {
     pub fn open(&self, sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
         open(&self.data_key, sealed, context)
     }
-}
-
-fn seal(key: &[u8; 32], mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
-    let mut nonce = [0u8; NONCE];
-    mint.fill(&mut nonce);
-    let cipher = Aes256Gcm::new(key.into());
-    let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: plain, aad: context }).ok()?;
-    Some([nonce.as_slice(), &sealed].concat())
-}
-
-fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
-    let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
-    Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
 }

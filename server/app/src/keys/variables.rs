@@ -57,7 +57,7 @@ impl Variables<'_> {
     }
 
     async fn reencrypt_one(self, variable: &Variable) -> Result<(), ApiError> {
-        let items = self.open(variable)?;
+        let items = decrypt_any(&self.app.keystore, variable)?;
         let mut fresh = variable.clone();
         self.seal(&mut fresh, &items).await?;
         let cas = Some(variable.modify_index);
@@ -72,7 +72,15 @@ impl Variables<'_> {
     }
 }
 
+/// Decrypts for a caller, a task or a policy, none of which may see the servers' own variable.
 pub(crate) fn decrypt(keystore: &Keystore, variable: &Variable) -> Result<Items, ApiError> {
+    if variable.path == acl::NOTIFICATIONS_VARIABLE {
+        return Err(ApiError::NotFound("variable not found".to_owned()));
+    }
+    decrypt_any(keystore, variable)
+}
+
+pub(crate) fn decrypt_any(keystore: &Keystore, variable: &Variable) -> Result<Items, ApiError> {
     if variable.data.is_empty() {
         return Ok(Items::new());
     }

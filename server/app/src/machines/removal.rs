@@ -135,7 +135,7 @@ fn protected_data(state: &State, node: &Node) -> Option<String> {
     };
     let alloc = state
         .allocs_of_node(node.id)
-        .find(|alloc| !alloc.terminal() && alloc.is_protected() && has_local_data(alloc))?;
+        .find(|alloc| !alloc.terminal() && state.is_protected(alloc) && has_local_data(alloc))?;
     Some(format!(
         "the protected allocation {} keeps data on it; move that job and its data first",
         alloc.id.short()

@@ -40,6 +40,12 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
             1.0,
         );
     }
+    let hosts = app.ingress().host_conditions(state);
+    let hosts = in_turns(Vec::from_iter(&hosts), |((namespace, _), _)| namespace.as_str());
+    for ((namespace, host), conditions) in first(scrape, &hosts) {
+        let labels = [("namespace", namespace.as_str()), ("name", host), ("kind", conditions.kind.as_str())];
+        scrape.gauge("nomad.attention.host", &scrape.labels(labels), 1.0);
+    }
     let (warnings, items): (Vec<_>, Vec<_>) =
         app.attention().cluster_items().into_iter().partition(|item| item.conditions.kind.is_warning());
     warn(state, &warnings, scrape);
@@ -52,6 +58,8 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
         ("job", jobs.len()),
         ("node", nodes(state, &findings, now_ns, scrape)),
         ("volume", volumes.len()),
+        ("host", hosts.len()),
+        ("ingress", about(SubjectType::Job).count()),
         ("servers", servers),
         ("backup", about(SubjectType::Backup).count()),
         ("machine", about(SubjectType::Machine).count()),

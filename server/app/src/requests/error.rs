@@ -58,7 +58,7 @@ pub enum ApiError {
 
 impl ApiError {
     /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
-    pub(crate) fn try_later(text: String) -> Self {
+    pub fn try_later(text: String) -> Self {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
     }
 

@@ -26,6 +26,7 @@ pub struct Request {
     /// Path as it was sent, percent-encoded.
     pub path: String,
     pub query: String,
+    /// Those of `query`, with the namespace, the region and the idempotency token that the body names.
     pub params: Params,
     pub headers: HeaderMap,
     pub body: Bytes,
@@ -186,7 +187,7 @@ impl Request {
         (asked == "*" || asked == namespace) && self.allows(namespace)
     }
 
-    /// The namespace that the query names.
+    /// The namespace that the query or the body names.
     pub fn namespace(&self) -> Option<&str> {
         self.params.get("namespace").filter(|namespace| !namespace.is_empty())
     }

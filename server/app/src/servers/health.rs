@@ -9,8 +9,10 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use controllers::clock_skew::ClockSkew;
 use controllers::health::{self, Fault, Report};
+use controllers::leader::Now;
 use proto::v1::{AliveBatch, Condition, Follower};
 use raft::{Following, Member};
+use runtime::Ticks;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use transport::Lane;
@@ -43,6 +45,8 @@ pub struct ProbeResult {
     pub since_ns: i64,
     /// How far its clock is ahead of this server's.
     pub(crate) skew: ClockSkew,
+    /// What its clock showed at this server's tick 0, ns since 1970. It stays while that server is silent.
+    clock_origin_ns: Option<i64>,
 }
 
 /// Probes all servers until this server stops.
@@ -50,10 +54,10 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
     let mut before = BTreeMap::new();
     loop {
         let servers = app.raft.servers();
-        let answers = futures::future::join_all(servers.iter().map(|server| ask(&app, server))).await;
+        let answers = futures::future::join_all(servers.iter().map(|server| ask_timed(&app, server))).await;
         let config = app.state().autopilot_configuration();
         let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
-        for (server, answer) in servers.iter().zip(answers) {
+        for (server, (answer, answered)) in servers.iter().zip(answers) {
             let mut seen = Arc::unwrap_or_clone(app.servers().seen(server.id));
             let mut fault = answer.as_ref().err().copied();
             seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
@@ -66,7 +70,12 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
                 let report = Report { applied, last_contact_ms, disk_full };
                 fault = health::fault(server.id, &report, &before, &config);
                 reports.insert(server.id, report);
-                seen.skew.note(condition.time_ns, app.now());
+                seen.skew.note(condition.time_ns, Now { wall_ns: app.clock.machine_ns(), ..app.now() });
+                if let Some(answered) =
+                    answered.filter(|_| condition.time_ns != 0 && server.id != app.raft.server_id())
+                {
+                    seen.clock_origin_ns = Some(condition.time_ns.saturating_sub(answered.as_ns()));
+                }
                 seen.condition = condition;
             }
             if fault.is_some() != seen.fault.is_some() {
@@ -78,6 +87,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             round.insert(server.id, Arc::new(ProbeResult { fault, ..seen }));
         }
         before = reports;
+        app.clock.compare(round.values().filter_map(|seen| seen.clock_origin_ns).collect());
         let is_unanswered = round.values().any(|seen| seen.fault == Some(Fault::Silent));
         app.health.round.store(Arc::new(round));
         if is_unanswered {
@@ -91,6 +101,13 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             () = tokio::time::sleep(PROBE) => {}
         }
     }
+}
+
+/// Also returns when the response has come, unless it took so long that it says little about the other's clock.
+async fn ask_timed(app: &App, server: &Member) -> (Result<Option<Condition>, Fault>, Option<Ticks>) {
+    let asked = app.clock.ticks();
+    let answer = ask(app, server).await;
+    (answer, Some(app.clock.ticks()).filter(|answered| answered.since(asked) < PROBE))
 }
 
 /// Probes one server. `None` if it replies without a health report.
@@ -127,7 +144,7 @@ impl Servers<'_> {
         let last_contact = if self.app.leads() { Duration::ZERO } else { self.app.raft.last_contact() };
         Condition {
             term: stats.term,
-            time_ns: self.app.clock.now_ns(),
+            time_ns: self.app.clock.machine_ns(),
             applied: stats.applied_log_index.unwrap_or(0),
             last_contact_ms: u64::try_from(last_contact.as_millis()).unwrap_or(u64::MAX),
             disk_full: self.app.raft.is_disk_full(),
@@ -136,6 +153,7 @@ impl Servers<'_> {
             backup_failure: self.app.leader.backup_failure.lock().clone(),
             backups: self.app.backup_notes.report(),
             ca_pin: self.app.machines().own_ca_pin(),
+            has_notifications: Some(self.app.options.notifications.is_some()),
             notes: self.app.attention().own_notes(),
             followers: self.app.raft.followers().iter().map(follower).collect(),
         }
@@ -170,6 +188,7 @@ impl Servers<'_> {
             reports: None,
             since_ns: self.app.started_ns,
             skew: ClockSkew::default(),
+            clock_origin_ns: None,
         };
         self.app.health.round.load().get(&server).cloned().unwrap_or_else(|| Arc::new(unprobed()))
     }

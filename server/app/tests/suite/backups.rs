@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use app::leader::backups::{Directory, Names, Place};
-use raft::SavedSnapshot;
+use snapshot_file::SavedSnapshot;
 
 #[test]
 fn only_this_clusters_old_files_are_deleted() {

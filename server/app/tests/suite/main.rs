@@ -4,6 +4,7 @@
 mod answer_memory;
 mod backlog;
 mod backups;
+mod errors;
 mod events;
 mod forward;
 mod keystore;

@@ -95,13 +95,30 @@ fn index_of_whole(state: &State, alloc: &model::Allocation) -> u64 {
 pub(crate) async fn stop(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let reschedule = request.params.flag("reschedule")?;
-    let id = AllocId(lookup::id(id, "alloc")?);
-    if !app.state().alloc(id).is_some_and(|alloc| request.allows(&alloc.namespace)) {
-        return Err(ApiError::NotFound("allocation not found".into()));
-    }
+    let id = allowed_alloc(app, request, id)?;
     let stopped = app.nodes().stop_alloc(id, no_shutdown_delay, reschedule).await?;
     let answer = AllocStopResponse { eval_id: stopped.eval_id.text(), index: stopped.index };
     Ok(request.respond(&answer).with_header("x-nomad-index", stopped.index))
+}
+
+pub(crate) async fn hold(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    set_held(app, request, id, true).await
+}
+
+pub(crate) async fn release(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    set_held(app, request, id, false).await
+}
+
+async fn set_held(app: &HttpApp, request: &Request, id: &str, is_held: bool) -> Result<Response, ApiError> {
+    let (eval_id, index) = app.jobs().hold_alloc(allowed_alloc(app, request, id)?, is_held).await?;
+    let answer = AllocStopResponse { eval_id: eval_id.text(), index };
+    Ok(request.respond(&answer).with_header("x-nomad-index", index))
+}
+
+fn allowed_alloc(app: &HttpApp, request: &Request, id: &str) -> Result<AllocId, ApiError> {
+    let id = AllocId(lookup::id(id, "alloc")?);
+    let is_allowed = app.state().alloc(id).is_some_and(|alloc| request.allows(&alloc.namespace));
+    is_allowed.then_some(id).ok_or_else(|| ApiError::NotFound("allocation not found".into()))
 }
 
 /// Fetches the statuses of an allocation's checks from its agent.

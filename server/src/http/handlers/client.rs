@@ -186,7 +186,7 @@ pub(super) async fn as_server(
 /// `POST /v1/client/metadata`
 pub(crate) async fn apply_metadata(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: NodeMetaApplyRequest = api::json::from_slice(&request.body)?;
-    let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
+    let named = Some(request.param("node_id")).filter(|id| !id.is_empty()).unwrap_or(&body.node_id);
     let node = target_node(app, named, ApiError::Refused)?;
     ask_node(app, &with_canonical_body(request, &body)?, node).await
 }

@@ -78,6 +78,24 @@ pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<R
     Ok(request.respond(&list))
 }
 
+pub(crate) async fn hosts(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let namespace = request.namespace().filter(|name| !name.is_empty()).unwrap_or("*").to_owned();
+    let (listing, rights) = (app.clone(), request.caller.rights.clone());
+    // An empty list would say that the caller's namespaces have no host.
+    let reads = |name: &str| rights.namespace(name, &[acl::Capability::ReadJob]);
+    if namespace != "*" || !app.state().namespaces("").any(|one| reads(&one.name)) {
+        request.caller.require(Right::In(&namespace, &[acl::Capability::ReadJob]))?;
+    }
+    let turn = app.long_work.turn(&request.caller.team()).await;
+    let hosts = turn.run(move || listing.ingress().hosts(&listing.state(), &rights, &namespace)).await?;
+    Ok(request.respond(&hosts))
+}
+
+pub(crate) async fn proceed(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
+    let without = app.jobs().proceed(super::job_actions::key_of(request, job)).await?;
+    Ok(request.respond(&api::attention::Proceeding { without }))
+}
+
 pub(crate) async fn acknowledge(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
     let kinds = app.attention().acknowledge(super::job_actions::key_of(request, job)).await?;
     let kinds = kinds.iter().map(|kind| kind.as_str().to_owned()).collect();

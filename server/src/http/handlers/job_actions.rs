@@ -80,7 +80,7 @@ pub(crate) async fn stable(app: &HttpApp, request: &Request, id: &str) -> Result
 /// Runs a registration as a dry run.
 pub(crate) async fn plan(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let mut body: PlanRequest = api::json::from_slice(&request.body)?;
-    destination::settle(app, request, &body.region, &mut body.job);
+    destination::settle(app, request, &mut body.job);
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
@@ -109,7 +109,7 @@ pub(crate) async fn evaluate(app: &HttpApp, request: &Request, id: &str) -> Resu
 
 pub(crate) async fn scale(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
-    check_scaling_request(&body).map_err(ApiError::BadRequest)?;
+    check_scaling_request(&body, &key_of(request, id)).map_err(ApiError::BadRequest)?;
     app.access().accepts_jobs_from(&request.caller)?;
     let written = app.jobs().scale_job(&request.caller, key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };

@@ -89,12 +89,9 @@ pub(crate) async fn update(
     path_id: &str,
 ) -> Result<Response, ApiError> {
     let mut body: RegisterRequest = api::json::from_slice(&request.body)?;
-    destination::settle(app, request, &body.region, &mut body.job);
+    destination::settle(app, request, &mut body.job);
     if request.params.flag("attach")? {
-        let named = request.namespace().or(Some(body.namespace.as_str()).filter(|name| !name.is_empty()));
-        request
-            .caller
-            .may_attach(namespace_or_default(named.or_else(|| body.job.as_ref()?.namespace.as_deref())))?;
+        request.caller.may_attach(namespace_or_default(request.namespace()))?;
     }
     if let Some(order) = request.copy_order() {
         return Ok(request.respond(&Box::pin(app.jobs().carry_out(order, request, body, path_id)).await?));

@@ -22,7 +22,12 @@ use app::requests::message::{Request, Response};
 
 pub(crate) async fn drain(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: NodeUpdateDrainRequest = api::json::from_slice(&request.body)?;
-    let node_id = target_node(&body.node_id, id)?;
+    let of_body = target_node(&body.node_id, id)?;
+    let node_id = id.parse().unwrap_or(of_body);
+    // Nomad's clients expect its response for a node that does not exist.
+    if node_id != of_body && app.state().node(node_id).is_some() {
+        return Err(ApiError::BadRequest("the NodeID of the body is not the node of the path".to_owned()));
+    }
     let drain = body.drain_spec.map(|spec| DrainStrategy {
         deadline_ns: spec.deadline.0,
         ignore_system_jobs: spec.ignore_system_jobs,
@@ -43,7 +48,7 @@ pub(crate) async fn drain(app: &Arc<HttpApp>, request: &Request, id: &str) -> Re
     });
     if let Some(drain) = drain.as_ref().filter(|drain| !drain.unprotected.is_empty()) {
         let state = app.state();
-        let protected = state.allocs_of_node(node_id).filter(|alloc| alloc.is_protected());
+        let protected = state.allocs_of_node(node_id).filter(|alloc| state.is_protected(alloc));
         let mut jobs: BTreeSet<_> = protected.map(|alloc| alloc.job_key()).inserted();
         if let Some(job) = drain.unprotected.iter().find(|job| !jobs.remove(job)) {
             let (id, namespace) = (job.id(), job.namespace());
@@ -82,6 +87,21 @@ pub(crate) async fn eligibility(
         // As in Nomad, nothing is written and the index is 0.
         let unchanged = Operated { index: 0, answer: Answer::Done };
         return Ok(changed(request, &unchanged));
+    }
+    // Such a drain never completes, so this is the end of the maintenance.
+    let is_done = |state: &state::State| {
+        state.node(node_id).is_some_and(|node| state.drain_has_only_protected_left(node))
+    };
+    if eligibility == Eligibility::Eligible && is_done(&app.state()) {
+        let operation = Operation::DrainNode {
+            node_id,
+            drain: None,
+            mark_eligible: true,
+            meta: Default::default(),
+            accessor_id: request.caller.accessor_id().to_owned(),
+            seed: app.seed(),
+        };
+        return Ok(changed(request, &app.operate(operation).await?));
     }
     let command = Command::SetNodeEligibility { node_id, eligibility, seed: app.seed() };
     let committed = app.propose(command).await?;

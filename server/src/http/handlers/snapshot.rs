@@ -16,10 +16,10 @@ use tokio_util::io::ReaderStream;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{Found, barrier, indexed, read};
-use app::keys::keystore::snapshot_key::SnapshotKey;
 use app::requests::caller::require;
 use app::requests::error::ApiError;
 use app::requests::message::{Body, Request, Response};
+use snapshot_file::SnapshotKey;
 
 /// Chunk size of the download, in bytes.
 const PART: usize = 256 << 10;

@@ -1,6 +1,7 @@
 //! The WebSocket end of an exec stream (`app/exec_stream.rs`).
 //!
-//! An error before the upgrade is an HTTP response. After the upgrade it is the reason in a close frame.
+//! An error before the upgrade is an HTTP response. After the upgrade it is the reason in a close frame. As in Nomad,
+//! a request that cannot be carried out gets the upgrade first, unless it only has to be repeated later.
 
 use std::future::Future;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use axum::extract::{FromRequestParts, Request as AxumRequest};
 use axum::response::{IntoResponse, Response as AxumResponse};
 use bytes::Bytes;
 use http::header::UPGRADE;
-use http::{HeaderMap, HeaderValue, Method};
+use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Deserialize;
 
 use super::client;
@@ -55,24 +56,32 @@ where
         Ok(asked) => asked,
         Err(error) => return outgoing(error.into_response()),
     };
-    match WebSocketUpgrade::from_request_parts(&mut parts, &()).await {
-        Ok(upgrade) => upgrade
-            .max_message_size(MESSAGE_BYTES)
-            .read_buffer_size(READ_BUFFER_BYTES)
-            .on_upgrade(move |socket| relay(socket, asked, begin)),
-        Err(refusal) => refusal.into_response(),
+    let upgrade = match WebSocketUpgrade::from_request_parts(&mut parts, &()).await {
+        Ok(upgrade) => upgrade.max_message_size(MESSAGE_BYTES).read_buffer_size(READ_BUFFER_BYTES),
+        Err(refusal) => return refusal.into_response(),
+    };
+    // A browser cannot read the status of a refused upgrade, and sends its token only afterwards.
+    if asked.path.starts_with(sockets::PREFIX) || asked.params.flag("ws_handshake") != Ok(false) {
+        return upgrade.on_upgrade(async move |mut socket| {
+            let mut asked = asked;
+            match read_handshake(&mut socket, &mut asked).await {
+                Ok(()) => relay(socket, begin(asked).await).await,
+                Err(why) => close(socket, close_code::POLICY, &why).await,
+            }
+        });
+    }
+    match begin(asked).await {
+        Err(busy @ ApiError::Throttled { .. }) => outgoing(busy.into_response()),
+        Ok(mut stream) if stream.status == StatusCode::TOO_MANY_REQUESTS => {
+            let reason = stream.output.recv().await.unwrap_or_default();
+            outgoing(ApiError::try_later(String::from_utf8_lossy(&reason).into_owned()).into_response())
+        }
+        opened => upgrade.on_upgrade(move |socket| relay(socket, opened)),
     }
 }
 
-async fn relay<B, F>(mut socket: WebSocket, mut request: Request, begin: B)
-where
-    B: FnOnce(Request) -> F,
-    F: Future<Output = Result<ExecStream, ApiError>>,
-{
-    if let Err(why) = read_handshake(&mut socket, &mut request).await {
-        return close(socket, close_code::POLICY, &why).await;
-    }
-    let stream = match begin(request).await {
+async fn relay(mut socket: WebSocket, opened: Result<ExecStream, ApiError>) {
+    let stream = match opened {
         Ok(stream) => stream,
         Err(error) => {
             let error = error.without_headers();

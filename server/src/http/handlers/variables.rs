@@ -6,7 +6,7 @@ use acl::{Capability, Right, Rights};
 use api::variables::VariableDecrypted;
 use http::StatusCode;
 use model::Variable;
-use model::id::{DEFAULT_NAMESPACE, LockId};
+use model::id::LockId;
 use model::job::validate::Faults;
 use model::variable::{LOCK_DEFAULT_NS, Lock, LockOperation, VARIABLE_MAX, check_lock, check_path};
 use serde_json::json;
@@ -73,10 +73,7 @@ pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request, path: &str) -> Re
         return Err(ApiError::BadRequest("variable missing required Items object".into()));
     }
     let cas = cas(request)?;
-    let namespace = match body.namespace.as_str() {
-        "" => request.namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
-        named => named.to_owned(),
-    };
+    let namespace = namespace_or_default(request.namespace()).to_owned();
     let variable = Variable { namespace, path: path.to_owned(), ..Variable::default() };
     if let Err(denied) = request.caller.require(Right::Variable(&variable.namespace, path, Capability::Write))
     {
@@ -182,6 +179,9 @@ async fn release(
 pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
+    }
+    if path == acl::NOTIFICATIONS_VARIABLE {
+        return Ok(invalid(&model::variable::InvalidPath::Reserved.to_string()));
     }
     let cas = cas(request)?;
     let namespace = namespace_or_default(request.namespace()).to_owned();

@@ -9,15 +9,14 @@ use std::time::Duration;
 use model::job::defaults::DEFAULT_REGION;
 use tokio::time::Instant;
 
+use super::address;
 use crate::http::HttpApp;
-use crate::http::routes::{Route, Verb};
+use crate::http::routes::Route;
 use app::requests::error::ApiError;
 use app::requests::message::{Request, Response};
 
 /// A request goes to the region that it names, and from there to the authoritative one.
 const CROSSINGS_MAX: u32 = 2;
-/// The routes whose body may name the region.
-const JOB_ROUTES: [&str; 3] = ["/v1/jobs", "/v1/job/*job", "/v1/job/*job/plan"];
 /// The routes that are about the agent that is asked, whatever region a client adds to all its requests. The web
 /// interface passes its pages on by itself, because only this region can open the visitor's cookie.
 const OF_THIS_AGENT: [&str; 12] = [
@@ -74,7 +73,7 @@ pub(super) async fn of(
         return Ok(None);
     }
     let (asked, row) = (asked_for(app, request), route.row);
-    if row.verb == Verb::Put && JOB_ROUTES.contains(&row.path) && request.crossings() == 0 {
+    if address::carries_a_job(row) && request.crossings() == 0 {
         // A cluster that stands alone does not read the body twice.
         let may_leave = asked.is_some() || app.regions().are_several();
         return Ok(may_leave.then(|| of_job::region(app, request)).flatten().map(named));
@@ -94,7 +93,7 @@ pub(super) async fn of(
     }
 }
 
-/// The other region that the query names, unless the request has been sent on already.
+/// The other region that the request names, unless the request has been sent on already.
 pub(crate) fn asked_for<'a>(app: &HttpApp, request: &'a Request) -> Option<&'a str> {
     let (asked, is_fresh) = (request.param("region"), request.hops == 0 && request.crossings() == 0);
     let is_here = asked.is_empty() || asked == app.regions().own() || is_default_of_node_call(app, request);
@@ -113,10 +112,10 @@ fn is_default_of_node_call(app: &HttpApp, request: &Request) -> bool {
     has_alloc || has_node || !app.regions().is_alive(DEFAULT_REGION)
 }
 
-/// Gives the job of a registration or a plan the region that the request has chosen. `in_body` is its own `Region`.
-pub(crate) fn settle(app: &HttpApp, request: &Request, in_body: &str, job: &mut Option<api::job::Job>) {
+/// Gives the job of a registration or a plan the region that the request has chosen.
+pub(crate) fn settle(app: &HttpApp, request: &Request, job: &mut Option<api::job::Job>) {
     let arrived = if request.crossings() > 0 { app.regions().own() } else { "" };
-    let chosen = [arrived, in_body, request.param("region")].into_iter().find(|region| !region.is_empty());
+    let chosen = [arrived, request.param("region")].into_iter().find(|region| !region.is_empty());
     if let (Some(job), Some(chosen)) = (job, chosen) {
         job.region = Some(chosen.to_owned());
     }

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use config::Limits;
 use futures::StreamExt;
 
-use super::cross_site;
 use super::entry::{Entry, Receiver};
+use super::{address, cross_site};
 use app::access::RequesterKind;
 use app::requests::caller::require;
 use app::requests::error::ApiError;
@@ -40,6 +40,7 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     if !matches!(read, Ok(()) | Err(ApiError::BadRequest(_))) {
         runtime::task::spawn(tokio::time::timeout(DISCARD_LIMIT, discard(body)));
     }
+    let read = read.and_then(|()| address::settle(&mut request));
     let entry = Entry::admit(agent, &request, origin).await?;
     let answer = match read {
         Ok(()) => handle(request).await,

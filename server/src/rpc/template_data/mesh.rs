@@ -12,7 +12,7 @@ use state::State;
 use super::{denied, failed};
 use app::App;
 use app::services::mesh::joining_consul::not_denied;
-use app::services::mesh::leaves::{Holder, may_have};
+use app::services::mesh::leaves::{Holder, acting_namespace};
 use app::services::mesh::leaving_consul::follows_consul;
 
 const DENIED: &str =
@@ -28,6 +28,12 @@ pub(super) struct Question<'a> {
     pub(super) path: &'a str,
 }
 
+/// True if the question is about a service whose instances can change with a job or an allocation alone.
+pub(super) fn follows_allocations(state: &State, node: NodeId, path: &str) -> bool {
+    let node = state.node(node).map(|node| &**node);
+    matches!(Read::parse(path), Some(Read::Instances(name)) if catalog::has_last_resorts(state, node, name))
+}
+
 impl Question<'_> {
     /// `None` for what the node may not ask.
     fn read(&self) -> Option<Read<'_>> {
@@ -41,7 +47,7 @@ impl Question<'_> {
     }
 
     fn may_have(&self, rights: &Rights, service: &str) -> bool {
-        self.alloc.is_some() && may_have(self.state, rights, self.alloc, service)
+        self.alloc.is_some() && acting_namespace(self.state, rights, self.alloc, service).is_some()
     }
 
     pub(super) fn digest(&self, hasher: &mut DefaultHasher) {
@@ -54,15 +60,18 @@ impl Question<'_> {
                 self.app.mesh().certificate_index(state, service).hash(hasher)
             }
             Some(Read::Instances(name)) => {
-                for one in state.mesh_instances(name).into_iter().filter_map(|one| Instance::of(state, one)) {
-                    (&one.service.id, one.service.changed_index(), one.health()).hash(hasher);
+                let asker = catalog::Asker { node: self.catalog().caller, alloc: self.alloc };
+                for offered in catalog::mesh_instances_for(state, asker, name) {
+                    let Instance { service, .. } = offered.instance;
+                    (&service.id, service.changed_index(), offered.instance.health()).hash(hasher);
+                    offered.is_last_resort.hash(hasher);
                 }
             }
             Some(Read::Callers(name) | Read::KeptDenies(name)) => {
                 state
                     .intentions_to(name)
                     .chain(state.intentions_to(ANY))
-                    .for_each(|one| (&one.id, one.modify_index).hash(hasher));
+                    .for_each(|one| (&one.id, one.modify_index, &one.source.namespace).hash(hasher));
             }
         }
     }
@@ -82,26 +91,36 @@ impl Question<'_> {
             Read::Leaf { service: name, key } => {
                 let alloc = self.alloc.ok_or_else(|| denied(DENIED))?;
                 let datacenter = self.state.node(alloc.node_id).map_or("", |node| &node.datacenter);
-                mesh.leaf(name, datacenter, key.map_or(Holder::Named(&alloc.id.text()), Holder::WithKey))
-                    .await
+                let namespace = acting_namespace(self.state, self.rights, self.alloc, name);
+                mesh.leaf(
+                    name,
+                    namespace.ok_or_else(|| denied(DENIED))?,
+                    datacenter,
+                    key.map_or(Holder::Named(&alloc.id.text()), Holder::WithKey),
+                )
+                .await
             }
-            Read::Instances(_) | Read::Callers(_) => return self.of_catalog().map_err(failed),
+            Read::Instances(name) => Ok(self.catalog().mesh_instances_for_caller(self.alloc, name)),
+            Read::Callers(_) => return self.of_catalog().map_err(failed),
         };
         made.map(|json| json.to_string()).map_err(|error| failed(error.text()))
     }
 
-    fn of_catalog(&self) -> Result<String, String> {
-        let (state, (path, query)) = (self.state, self.path.split_once('?').unwrap_or((self.path, "")));
-        let catalog = Catalog {
-            state,
+    fn catalog(&self) -> Catalog<'_> {
+        Catalog {
+            state: self.state,
             local: None,
-            caller: state.node(self.node).map(|node| &**node),
+            caller: self.state.node(self.node).map(|node| &**node),
             sees_namespace: &|_| true,
             sees_nodes: false,
             own_services: None,
             leader: String::new(),
             servers: Vec::new(),
-        };
+        }
+    }
+
+    fn of_catalog(&self) -> Result<String, String> {
+        let (catalog, (path, query)) = (self.catalog(), self.path.split_once('?').unwrap_or((self.path, "")));
         let mut text = Vec::new();
         match Query::parse(query)
             .and_then(|query| {

@@ -2,16 +2,18 @@
 
 use std::hash::{Hash, Hasher};
 
-use acl::Rights;
+use acl::{Capability, Rights};
 use api::ingress::AllowList;
-use catalog::Routes;
+use catalog::routes::{Routes, Rules};
 use model::Node;
+use model::ingress::{ALLOW, NAMESPACE, ROUTES_MAX};
 use proto::v1::Told;
+use serde_json::Value;
 use state::State;
 
 pub(super) fn digest(state: &State, proxy: &Node, rights: &Rights, list: &str, hasher: &mut impl Hasher) {
     if let Ok(allowed) = list.parse::<AllowList>() {
-        Routes::of(state, proxy, &allowed, &|namespace| rights.services(namespace)).hash(hasher);
+        routes(state, proxy, rights, &allowed).hash(hasher);
     }
 }
 
@@ -23,9 +25,23 @@ pub(super) fn answer(state: &State, proxy: &Node, rights: &Rights, list: &str) -
             "this server does not know the task as a running one".to_owned()
         }
         Ok(allowed) => {
-            let routes = Routes::of(state, proxy, &allowed, &|namespace| rights.services(namespace));
-            return Told { json: routes.to_json().to_string(), ..Told::default() };
+            return Told { json: routes(state, proxy, rights, &allowed).to_string(), ..Told::default() };
         }
     };
     super::failed(error)
+}
+
+fn routes(state: &State, proxy: &Node, rights: &Rights, allowed: &AllowList) -> Value {
+    // A route with a password has no backends here, so it needs no users.
+    let rules = Rules {
+        allowed,
+        limit: ROUTES_MAX,
+        sees_namespace: &|namespace| rights.services(namespace),
+        logins: &|_, _| Ok(Vec::new()),
+    };
+    let is_ingress = rights.variable(NAMESPACE, ALLOW, Capability::Read);
+    let reads_jobs = |namespace: &str| {
+        is_ingress || rights.is_task_in(namespace) || rights.namespace(namespace, &[Capability::ReadJob])
+    };
+    Routes::of(state, &rules).for_template(state, proxy, &reads_jobs)
 }

@@ -1,4 +1,4 @@
-//! Slow, far and cut links, made by the relay in each server's container. These faults check `SlowIsNotDead`.
+//! Slow, far and cut links, made by the relay in each server's container. Clients reach every server meanwhile.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -8,12 +8,12 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::{Containers, docker};
+use super::{Containers, LEASE, docker};
 use crate::chaos::health::{PAUSE, TIMEOUT};
 use crate::chaos::site::FaultContext;
 use crate::fault::relay::{ORDER_FILE, Order, Spoil};
-use crate::invariant::Promise;
 use crate::invariant::settled::Copies;
+use crate::invariant::{Promise, minority};
 use crate::job;
 
 const SLOW: Spoil = Spoil::Slow { mbit_per_second: 10, round_trip_ms: 20 };
@@ -28,6 +28,25 @@ const LONG_CUT: Duration = Duration::from_secs(45);
 const WITNESS: &str = "witness:";
 
 impl Containers {
+    /// Partitions a server from the others, and sends it requests that it must refuse.
+    pub(super) async fn cut_off(
+        &self,
+        context: &FaultContext,
+        server: usize,
+        length: Duration,
+    ) -> anyhow::Result<()> {
+        self.isolate(server, Spoil::Cut).await?;
+        sleep(LEASE).await;
+        let mark = context.mint.below(1 << 30);
+        minority::probe(&context.verdict, &context.http, &self.addresses[server], false, mark).await;
+        sleep(length.saturating_sub(LEASE)).await;
+        self.heal_links().await
+    }
+
+    async fn heal_links(&self) -> anyhow::Result<()> {
+        self.spoil(&Vec::from_iter(0..self.servers.len()), &[], Spoil::Nothing).await
+    }
+
     pub(super) async fn slow_link(
         &self,
         context: &FaultContext,
@@ -84,7 +103,7 @@ impl Containers {
     ) -> anyhow::Result<()> {
         let before = self.start_witnesses(context).await?;
         fault.await?;
-        self.spoil(&(0..self.servers.len()).collect::<Vec<_>>(), &[], Spoil::Nothing).await?;
+        self.heal_links().await?;
         // A node that was marked down stops its tasks only when it hears of that.
         sleep(GATHER).await;
         let after = self.processes_marked(WITNESS).await;

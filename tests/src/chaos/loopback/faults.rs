@@ -37,6 +37,7 @@ impl Loopback {
         followers.rotate_left(first);
         let follower = followers[0];
         let length = step.length;
+        context.timeline.begins(step.kind, leader, follower);
         match step.kind {
             Kind::KillLeader => self.kill(context, &[leader], length, &Files::Intact).await,
             Kind::KillFollower => self.kill(context, &[follower], length * 2, &Files::Intact).await,
@@ -82,7 +83,7 @@ impl Loopback {
             Kind::Restore => self.restore(context, leader).await,
             Kind::RestartSwarm => self.restart_swarm(length).await,
             Kind::ClockJump => self.wrong_clock(context, leader, length).await,
-            Kind::SlowLink | Kind::FarServer | Kind::LongCut => {
+            Kind::SlowLink | Kind::FarServer | Kind::LongCut | Kind::DropResponse => {
                 anyhow::bail!("{} is not supported at this level", step.kind)
             }
             Kind::FullDisk => self.disk(context, leader, Disk::IsFull, length).await,

@@ -54,7 +54,11 @@ impl Checker {
         for alloc in allocs.iter().filter_map(|id| state.alloc(*id)) {
             let drain = state.node(alloc.node_id).and_then(|node| node.drain.as_ref());
             let forced = drain.is_none_or(|drain| is_forced(drain, now_ns));
-            if !self.serves(state, alloc, machines) || Excuse::ForcedDrain.covers(forced) {
+            let is_overruled = state.job(&alloc.job_key()).is_some_and(|job| job.excused.is_some());
+            if !self.serves(state, alloc, machines)
+                || Excuse::ForcedDrain.covers(forced)
+                || Excuse::Overruled.covers(is_overruled)
+            {
                 continue;
             }
             let Some(job) = state.job(&alloc.job_key()) else { continue };
@@ -104,7 +108,7 @@ impl Checker {
             machine.processes.get(&alloc.id).is_some_and(|process| process.answers(&machine.node.name))
         };
         wanted
-            && runs(state, alloc)
+            && super::serves(state, alloc)
             && !is_canary(alloc)
             && verdict(alloc) != Some(false)
             && machines.iter().any(answers)
@@ -141,6 +145,7 @@ impl Checker {
             } else if draining
                 && before.is_some_and(|before| !marked(before))
                 && !self.given_up.contains_key(&alloc.id)
+                && !alloc.is_held()
             {
                 let has_double = self.allocs.values().any(|other| {
                     other.name == alloc.name && !marked(other) && runs(state, other) && !is_canary(other)

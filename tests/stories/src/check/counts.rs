@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use model::alloc::Leaving;
 use model::{Allocation, Deployment, DeploymentStatus, FeatureLevel, Job, JobType, Plan, TaskGroup};
 use state::{Event, State};
 
-use super::{Checker, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted, runs, verdict, version};
+use super::{
+    Checker, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted, runs, serves, verdict, version,
+};
 
 impl Checker {
     pub(super) fn lower_count_is_careful(&mut self, state: &State, plan: &Plan) {
@@ -24,6 +27,7 @@ impl Checker {
             is_stopped(alloc)
                 && is_surplus(job, alloc)
                 && is_healthy(state, alloc)
+                && serves(state, alloc)
                 && is_alone(alloc)
                 && !(is_replaced || is_canary(alloc) || alloc.is_moving())
         });
@@ -33,13 +37,17 @@ impl Checker {
         let stays_broken = |other: &Allocation| {
             other.task_group == removed.task_group
                 && runs(state, other)
-                && verdict(other) == Some(false)
+                && verdict(other).is_some()
+                && !serves(state, other)
+                && !job.group(&other.task_group).is_some_and(goes_by_index)
                 && is_alone(other)
                 && !(is_stopped(other) || is_of(job, other) || is_surplus(job, other))
         };
-        if deployments.any(|deployment| {
-            deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
-        }) {
+        if !job.is_scaled_after_failure(&removed.task_group)
+            && deployments.any(|deployment| {
+                deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
+            })
+        {
             drop(deployments);
             self.broken(
                 "CountIsNoRevision",
@@ -49,6 +57,34 @@ impl Checker {
         } else if allocs().any(|other| is_wanted(other) && stays_broken(other)) {
             drop(deployments);
             self.broken("CountIsNoRevision", "a lower count removes a healthy one first", describe(removed));
+        }
+    }
+
+    /// Notes that the job's present version has come from `job scale`.
+    pub(crate) fn note_scaled(&mut self, state: &State, job: &Job) {
+        let before = (job.id.clone(), job.create_index, job.version.wrapping_sub(1));
+        let is_of_before = |own: &&Arc<Deployment>| {
+            (&own.job_id, own.job_create_index, own.job_version) == (&before.0, before.1, before.2)
+        };
+        let newest = self.deployments.values().filter(is_of_before).max_by_key(|own| own.create_index);
+        let has_failed = newest.is_some_and(|own| {
+            own.status == DeploymentStatus::Failed && own.has_unhealthy() && !own.awaits_turn
+        }) && !self.finality.counts.contains(&before);
+        if state.has_level(FeatureLevel::RELEASE_0_6)
+            && (has_failed || self.finality.scaled_failures.contains(&before))
+        {
+            self.finality.scaled_failures.insert(version(job));
+        }
+    }
+
+    pub(super) fn scaling_replaces_nothing(&mut self, state: &State, plan: &Plan) {
+        let Some(job) =
+            state.job(&plan.job).filter(|job| self.finality.scaled_failures.contains(&version(job)))
+        else {
+            return;
+        };
+        if plan.deployment.is_some() || plan.stops.iter().any(|stop| stop.why == Some(Leaving::Update)) {
+            self.broken("FailedStaysFailed", "a new count deploys a version that has failed", job.id.clone());
         }
     }
 
@@ -74,6 +110,11 @@ impl Checker {
             }
         }
     }
+}
+
+/// Each index of such a group has its own data.
+fn goes_by_index(group: &TaskGroup) -> bool {
+    group.volumes.values().any(|volume| volume.per_alloc) || crate::job::is_pinned(group)
 }
 
 /// All that the versions of a story can differ in, but the counts.

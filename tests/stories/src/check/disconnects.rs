@@ -7,7 +7,9 @@ use model::{Allocation, ClientStatus, Plan};
 use state::State;
 
 use super::newer_data::same_tasks;
-use super::{Checker, describe, is_canary, is_of, is_surplus, is_wanted, on_every_node, runs, verdict};
+use super::{
+    Checker, describe, is_canary, is_of, is_surplus, is_wanted, on_every_node, runs, serves, verdict,
+};
 use crate::SECOND_NS;
 use crate::job::RESCHEDULE_DELAY_NS;
 
@@ -72,11 +74,12 @@ impl Checker {
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
             let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
                 _ if !same_tasks(&first.job, job) && verdict(second).is_none() => continue,
-                _ if !same_tasks(&first.job, job) => false,
+                _ if !same_tasks(&first.job, job) => serves(state, first) && !serves(state, second),
                 _ if !is_of(job, first) => continue,
                 Some(Reconcile::KeepOriginal) => true,
                 Some(Reconcile::KeepReplacement) => false,
                 Some(Reconcile::LongestRunning) => started(first) <= started(second),
+                _ if serves(state, first) != serves(state, second) => serves(state, first),
                 _ if liked(first) != liked(second) && group.count == 1 => liked(first),
                 _ => continue,
             };

@@ -24,7 +24,9 @@ pub(super) struct Ledger {
     /// The last version that was seen of each job.
     pub(super) jobs: BTreeMap<String, Job>,
     /// The versions that differ only in counts from the one before them, or from a stable one.
-    counts: BTreeSet<Version>,
+    pub(super) counts: BTreeSet<Version>,
+    /// The versions that only scale one whose deployment has failed.
+    pub(super) scaled_failures: BTreeSet<Version>,
     stable: BTreeMap<String, Job>,
     /// The batch work that is done.
     done: BTreeSet<(Version, Place)>,
@@ -43,6 +45,7 @@ impl Ledger {
 
     /// Takes the history of a restored state as it is.
     pub(super) fn learn_counts(&mut self, state: &State) {
+        self.scaled_failures.clear();
         for (key, job, _) in state.jobs() {
             let versions = state.job_versions(key);
             let is_count = |own: &Job| {
@@ -134,6 +137,10 @@ impl Checker {
                     && alloc.desired_status == DesiredStatus::Stop
                     && self.availability.planned_updates.contains_key(&alloc.id)
                     && self.serves_outdated(state, job, before)
+                    // A surge that was called off leaves two of one version, and one of them goes.
+                    && !state.allocs_of_job(&alloc.job_key()).any(|other| {
+                        other.name == alloc.name && other.job_version == alloc.job_version && is_wanted(other)
+                    })
                     && !Excuse::PromotedBefore.covers(self.allocs.values().any(|other| {
                         other.name == alloc.name
                             && self.canaries.contains(&other.id)

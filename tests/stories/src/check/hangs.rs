@@ -11,7 +11,7 @@ use super::room::surely_fits_elsewhere;
 use super::success::{is_complete, waits_for_promotion};
 use super::{
     Checker, Excuse, PATIENCE_NS, allocs_of, describe, has_failed, in_contact, is_blocked, is_canary,
-    is_forced, is_protected, is_replaceable, is_wanted, runs, version,
+    is_forced, is_protected, is_replaceable, is_wanted, runs, serves, version,
 };
 use crate::job::HEALTHY_DEADLINE_NS;
 use crate::machine::Machine;
@@ -100,6 +100,22 @@ impl Checker {
                     .iter()
                     .filter_map(|id| state.alloc(*id))
                     .any(|other| !other.previous_allocation.is_nil() && super::verdict(other) != Some(true));
+            // So it does for what an update or a restart has taken, and in a protected group for any member.
+            let is_taken = |other: &Allocation| {
+                let is_deployed = self
+                    .deployments_of(job)
+                    .any(|own| own.id == other.deployment_id && own.status != DeploymentStatus::Successful);
+                other.restart().has_turn()
+                    || is_deployed && super::verdict(other).is_none()
+                    || !serves(state, other)
+                        && (is_deployed
+                            || other.restart().suspect
+                            || is_protected(other)
+                            || !other.previous_allocation.is_nil())
+            };
+            let others = || running.iter().filter(|id| **id != alloc.id).filter_map(|id| state.alloc(*id));
+            let is_last = running.len() > 1 && !others().any(|other| serves(state, other));
+            let may_wait = may_wait || is_last || others().any(|other| is_taken(other));
             // A surge waits for room, and for a healthy replacement.
             let surges = allocs_of(state, job.key()).any(|alloc| alloc.surges() && is_wanted(alloc));
             // The group is larger than its count until a promotion or a restore's decision, and the drain waits for all of it.
@@ -182,11 +198,13 @@ fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mu
     };
     if promoted
         && job.version == deployment.job_version
+        && job.hold.is_none()
         && is_complete(state, job)
         && any_node()
         && all_judged()
         && !are_too_close(state, job)
         && !is_held_back()
+        && allocs_of(state, job.key()).all(|alloc| alloc.holding().is_none())
     {
         facts.push((COMPLETE, job.id.clone()));
     }
@@ -230,7 +248,7 @@ fn of_absent(alloc: &Allocation, now_ns: i64, facts: &mut Facts) {
     facts.push((rule, describe(alloc)));
 }
 
-fn is_overdue(alloc: &Allocation, now_ns: i64) -> bool {
+pub(super) fn is_overdue(alloc: &Allocation, now_ns: i64) -> bool {
     let block = alloc.job.task_groups[0].disconnect.as_ref();
     let limit_ns =
         block.and_then(|block| block.lost_after.or(block.stop_on_client_after)).map_or(0, |limit| limit.0);

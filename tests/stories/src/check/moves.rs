@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, TaskGroup};
+use model::{AllocId, Allocation, TaskGroup};
 use state::{MoveSteps, State};
 
 use super::hangs::Facts;
-use super::{Checker, Excuse, allocs_of, describe, is_canary, is_healthy, is_wanted, runs, verdict};
+use super::{Checker, Excuse, Mover, describe, is_canary, is_healthy, is_wanted, runs, verdict};
 use crate::job::has_exclusive_volume;
 use crate::machine::Machine;
 
@@ -36,7 +36,9 @@ impl Checker {
     ) {
         self.moves.surged.extend(alloc.surges().then_some(alloc.id));
         let Some(before) = before.filter(|before| !before.is_moving() && alloc.is_moving()) else { return };
-        let Some(node) = state.node(alloc.node_id).filter(|_| !self.given_up.contains_key(&alloc.id)) else {
+        let Some(node) =
+            state.node(alloc.node_id).filter(|_| !self.given_up.contains_key(&alloc.id) && !alloc.is_held())
+        else {
             return;
         };
         let is_forced = node
@@ -58,15 +60,23 @@ impl Checker {
     }
 
     /// Judges the drainer's steps by the state that they were made from.
-    pub(crate) fn before_moves(&mut self, state: &State, steps: &MoveSteps, machines: &[Machine]) {
+    pub(crate) fn before_moves(
+        &mut self,
+        state: &State,
+        steps: &MoveSteps,
+        machines: &[Machine],
+        now_ns: i64,
+    ) {
         for old in steps.finish.iter().filter_map(|id| state.alloc(*id)) {
             let takes_over = |new: &Allocation| {
                 let is_old_agent =
                     machines.iter().any(|machine| machine.id == new.node_id && machine.old_agent);
                 let was_judged = verdict(new).unwrap_or(is_old_agent);
-                is_wanted(new) && runs(state, new) && was_judged
+                super::serves(state, new) && was_judged
             };
-            if !namesakes(state, old).any(takes_over) {
+            if !namesakes(state, old).any(takes_over)
+                && !Excuse::SurgeWithoutQuota.covers(lacks_quota(state, old))
+            {
                 self.broken(
                     "SurgeKeepsServing",
                     "a surge ends before its replacement is healthy",
@@ -74,25 +84,21 @@ impl Checker {
                 );
             }
         }
-        for alloc in
-            steps.begin.iter().filter_map(|id| state.alloc(*id)).filter(|alloc| is_healthy(state, alloc))
-        {
-            let Some(job) = state.job(&alloc.job_key()) else { continue };
-            let Some(group) = job.group(&alloc.task_group) else { continue };
-            let allocs = allocs_of(state, job.key()).filter(|other| other.task_group == group.name);
-            let staying = allocs.filter(|other| {
-                let goes = other.is_moving() || steps.begin.contains(&other.id) && is_healthy(state, other);
-                is_wanted(other) && other.client_status == ClientStatus::Running && !goes
-            });
-            let names: BTreeSet<_> = staying.map(|other| &other.name).collect();
-            let most = group.migrate.as_ref().map_or(1, |migrate| migrate.max_parallel);
-            let is_deployed =
-                self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
-            if group.count - names.len() as i64 > most && !Excuse::TwoLimits.covers(!is_deployed) {
-                self.broken("Availability", "a rebalancing moves more than max_parallel", describe(alloc));
-            }
-        }
+        let without_surge =
+            steps.finish.iter().filter(|id| state.alloc(**id).is_some_and(|old| lacks_quota(state, old)));
+        self.moves_keep_the_budget(
+            state,
+            &Vec::from_iter(steps.begin.iter().chain(without_surge).copied()),
+            now_ns,
+        );
+        self.judge_stops(state, Mover::Restart, &steps.restart, &[]);
     }
+}
+
+/// True for a surge without a replacement, whose namespace has a quota.
+fn lacks_quota(state: &State, old: &Allocation) -> bool {
+    state.quota_of(&old.namespace).is_some()
+        && !namesakes(state, old).any(|new| is_wanted(new) && !is_canary(new))
 }
 
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
@@ -100,7 +106,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
         let newest = namesakes(state, old).filter(|other| other.desired_status == old.desired_status);
         if newest
             .max_by_key(|other| other.create_index)
-            .is_some_and(|new| is_healthy(state, new) && !is_canary(new))
+            .is_some_and(|new| is_healthy(state, new) && super::serves(state, new) && !is_canary(new))
         {
             facts.push(("a surge goes on although its replacement is healthy", describe(old)));
         }
@@ -108,7 +114,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
 }
 
 /// A registration warns that `surge` has no effect on a group whose volume cannot be on two nodes at once.
-fn can_surge(group: &TaskGroup) -> bool {
+pub(super) fn can_surge(group: &TaskGroup) -> bool {
     group.migrate.as_ref().is_some_and(|migrate| migrate.surge)
         && !has_exclusive_volume(group)
         && group.volumes.values().all(|volume| !volume.sticky && !volume.create)

@@ -1,10 +1,10 @@
 //! RestartsTakeTurns: few allocations restart for a template at a time, and none after one was unhealthy.
 
-use model::{AllocUpdate, Allocation, ClientStatus, DesiredStatus};
+use model::{AllocUpdate, Allocation, ClientStatus, DeploymentStatus, DesiredStatus};
 use state::State;
 
-use super::hangs::Facts;
-use super::{Checker, allocs_of, describe, is_wanted, runs, verdict};
+use super::hangs::{Facts, is_overdue};
+use super::{Checker, allocs_of, describe, is_wanted, runs, serves, verdict};
 
 impl Checker {
     pub(crate) fn before_reports(&mut self, updates: &[AllocUpdate]) {
@@ -21,7 +21,13 @@ impl Checker {
         }
     }
 
-    pub(super) fn turn_is_due(&mut self, state: &State, before: Option<&Allocation>, alloc: &Allocation) {
+    pub(super) fn turn_is_due(
+        &mut self,
+        state: &State,
+        before: Option<&Allocation>,
+        alloc: &Allocation,
+        now_ns: i64,
+    ) {
         if before.is_none_or(|before| before.restart().granted == alloc.restart().granted) {
             return;
         }
@@ -37,7 +43,18 @@ impl Checker {
                 && other.next_allocation.is_nil()
         };
         let mut holders = live().chain(group_of(state, alloc).filter(|other| is_removed_now(other)));
-        let in_turn = live().filter(|other| other.restart().granted > other.restart().judged).count() as i64;
+        // The end of a surge is a stop that only waits for its evaluation, and so is `alloc stop` on a node that gets no
+        // other allocation of the system job. Such a turn no longer takes a member away.
+        let has_no_place = |other: &Allocation| {
+            super::on_every_node(job) && state.node(other.node_id).is_some_and(|node| node.drain.is_some())
+        };
+        let is_relieved = |other: &Allocation| {
+            (other.surges() || has_no_place(other)) && other.desired_transition.should_migrate()
+        };
+        let has_turn =
+            |other: &&Allocation| other.restart().granted > other.restart().judged && !is_relieved(other);
+        // After its `lost_after`, an allocation only waits for the plan that says so.
+        let in_turn = live().filter(has_turn).filter(|other| !is_overdue(other, now_ns)).count() as i64;
         if most > 0 && in_turn > most {
             self.broken("RestartsTakeTurns", "more than max_parallel restart", describe(alloc));
         } else if !alloc.restart().suspect && holders.any(|other| self.sick.contains(&other.id)) {
@@ -58,7 +75,22 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
                     || other.next_allocation.is_nil()
                         && (other.restart().suspect || super::has_failed(other)))
         };
-        if !group_of(state, alloc).any(holds_up) {
+        // The budget of a whole group that no other mover has touched is free.
+        let is_whole = state.job(&alloc.job_key()).is_some_and(|job| {
+            let others = || {
+                group_of(state, alloc)
+                    .filter(|other| other.id != alloc.id && (is_wanted(other) || super::has_failed(other)))
+            };
+            let count = job.group(&alloc.task_group).map_or(0, |group| group.count);
+            let is_settled =
+                |other: &Allocation| serves(state, other) && !other.is_moving() && verdict(other).is_some();
+            (super::on_every_node(job) || others().count() as i64 + 1 >= count)
+                && others().all(is_settled)
+                && state
+                    .deployments_of_job(&job.key())
+                    .all(|own| !own.status.active() && own.status != DeploymentStatus::Failed)
+        });
+        if is_whole && !group_of(state, alloc).any(holds_up) {
             let subject = format!("{} {:?}", describe(alloc), alloc.restart());
             facts.push(("a restart waits although nothing holds it up", subject));
         }

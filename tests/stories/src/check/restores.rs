@@ -83,6 +83,7 @@ impl Checker {
         let healthy = state.allocs().filter(|alloc| verdict(alloc) == Some(true));
         self.availability.once_healthy.extend(healthy.map(|alloc| alloc.id));
         self.finality.learn_counts(state);
+        self.budget.forget();
         self.availability.learn_what_serves(state);
         if let Err(why) = state.check_rows() {
             self.broken("Capacity", "an inventory makes the state unsound", why);
@@ -179,9 +180,13 @@ impl Checker {
                         .chain([job])
                         .any(|own| same_tasks(&version, own))
             });
+            // Or a later version has begun to replace it, and its `auto_revert` acts as it would without the restore.
+            let was_overtaken = self.allocs.values().any(|other| {
+                other.job_id == job.id && other.job.job_modify_index > alloc.job.job_modify_index
+            });
             if self.restores.precious.contains(&alloc.id)
                 && !Excuse::SecondOfItsName.covers(has_double)
-                && !Excuse::DecidedBefore.covers(was_given_up)
+                && !Excuse::DecidedBefore.covers(was_given_up || was_overtaken && job.is_revert())
             {
                 self.broken(PROMISE, "a newer version with data is replaced unasked", describe(alloc));
             }

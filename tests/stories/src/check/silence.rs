@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::condition::ConditionKind;
 use model::{DeploymentStatus, FeatureLevel, Job, JobType, TaskGroup};
 use scheduler::explain::{Health, job_condition, node_condition};
 use state::State;
@@ -55,20 +56,29 @@ impl Checker {
                         && process.alloc.job_id == job.id
                         && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
                 });
-            let short = groups.filter(|group| !is_whole(state, job, group, machines, now_ns));
+            let short = groups.filter(|group| !is_whole(state, job, group, machines, &[], now_ns));
             let short: Vec<_> = short.map(|group| group.name.clone()).collect();
+            let held = held_members(state, job);
+            let lacks_held = !short.is_empty() && !held.is_empty();
+            let lacks_only_held = lacks_held
+                && job.task_groups.iter().all(|group| is_whole(state, job, group, machines, &held, now_ns));
             let works = !has_loop
-                && short.is_empty()
+                && (short.is_empty() || lacks_only_held)
                 && (job.stop
                     || !accidents.lost_secrets.contains(&job.id)
                     || !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc)));
             self.silence.short_groups.insert(job.id.clone(), short);
             let name = format!("job {} {}", job.id, job.create_index);
+            self.hold_is_not_silent(state, job, lacks_held, now_ns);
+            if works && lacks_held {
+                self.silence.forget(&name);
+                continue;
+            }
             let excuse = match works {
                 true if accidents.plugin_fails && job.task_groups[0].csi_claims(0).next().is_some() => {
                     Some(Excuse::FailingPlugin)
                 }
-                true => self.awaits_operator(state, job, machines).then_some(Excuse::AwaitsOperator),
+                true => self.awaits_operator(state, job, machines, now_ns).then_some(Excuse::AwaitsOperator),
                 false => job.hold.is_some().then_some(Excuse::WaitsAsAsked),
             };
             let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
@@ -96,6 +106,16 @@ impl Checker {
         }
     }
 
+    /// A hold has its own minute. The job does not ask for a held member, so the start after its release has one too.
+    fn hold_is_not_silent(&mut self, state: &State, job: &Job, lacks_held: bool, now_ns: i64) {
+        let name = format!("job {} {} with a held member", job.id, job.create_index);
+        let excuse = (lacks_held && job.hold.is_some()).then_some(Excuse::WaitsAsAsked);
+        let Some(lasted_ns) = self.silence.note(&name, excuse, !lacks_held, now_ns) else { return };
+        if lacks_held && self.is_silent(&name, job_condition(state, job).is_some(), lasted_ns, now_ns) {
+            self.broken(PROMISE, "a job falls short in silence", name);
+        }
+    }
+
     fn node_is_not_silent(&mut self, state: &State, machine: &Machine, now_ns: i64) {
         let Some(node) = state.node(machine.id) else { return };
         let is_blind = !machine.node.driver_healthy("raw_exec")
@@ -106,6 +126,7 @@ impl Checker {
         let is_sound = machine.connected()
             && !is_blind
             && machine.node.faults.cannot_write().is_none()
+            && machine.node.faults.reason(ConditionKind::LinkDown).is_none()
             && machine.node.faults.clock_skew_seconds == 0
             && state
                 .allocs_of_node(machine.id)
@@ -140,7 +161,7 @@ impl Checker {
     }
 
     /// True if the job works, but not as its owner has asked.
-    fn awaits_operator(&self, state: &State, job: &Job, machines: &[Machine]) -> bool {
+    fn awaits_operator(&self, state: &State, job: &Job, machines: &[Machine], now_ns: i64) -> bool {
         let is_unfinished = |alloc: &model::Allocation| {
             let restart = alloc.restart();
             !is_of(job, alloc)
@@ -154,7 +175,10 @@ impl Checker {
             machines.iter().any(|machine| machine.id == alloc.node_id && !machine.connected())
         };
         let runs_nowhere = !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc));
+        let mut tasks = state.allocs_of_job(&job.key()).flat_map(|alloc| alloc.task_states.values());
         job.hold.is_some()
+            || tasks
+                .any(|task| task.last_oom_kill().is_some_and(|kill| now_ns - kill.time_ns < 60 * MINUTE_NS))
             || job.kind == JobType::System && !job.stop && runs_nowhere
             || self.deployments_of(job).any(|deployment| deployment.status != DeploymentStatus::Successful)
             || state.allocs_of_job(&job.key()).any(|alloc| {
@@ -181,6 +205,11 @@ impl Ledger {
         self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
     }
 
+    fn forget(&mut self, name: &str) {
+        self.truth.remove(name);
+        self.told.remove(name);
+    }
+
     fn has_long_worked(&self, name: &str, now_ns: i64) -> bool {
         self.truth.get(name).is_some_and(|(works, since_ns)| *works && now_ns - since_ns > 5 * MINUTE_NS)
     }
@@ -197,8 +226,29 @@ impl Ledger {
     }
 }
 
-/// True if as many processes answer as the group wants.
-fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], now_ns: i64) -> bool {
+/// The allocations that an operator keeps stopped, unless a lower count has removed their places.
+fn held_members<'a>(state: &'a State, job: &Job) -> Vec<&'a model::Allocation> {
+    let all = state.allocs_of_job(&job.key()).map(|alloc| &**alloc);
+    let has_place = |held: &model::Allocation| {
+        let group = state.allocs_of_job(&job.key()).filter(|alloc| alloc.task_group == held.task_group);
+        let others =
+            group.filter(|alloc| alloc.id != held.id && super::is_wanted(alloc) && !super::is_canary(alloc));
+        let names: BTreeSet<_> = others.map(|alloc| &alloc.name).collect();
+        super::on_every_node(job)
+            || job.group(&held.task_group).is_some_and(|own| (names.len() as i64) < own.count)
+    };
+    all.filter(|alloc| alloc.is_held() && alloc.next_allocation.is_nil() && has_place(alloc)).collect()
+}
+
+/// True if as many processes answer as the group wants. Those of `held` count as if they did.
+fn is_whole(
+    state: &State,
+    job: &Job,
+    group: &TaskGroup,
+    machines: &[Machine],
+    held: &[&model::Allocation],
+    now_ns: i64,
+) -> bool {
     let answering = |machine: &Machine| {
         let own = machine
             .processes
@@ -231,7 +281,8 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
                 .len() as i64
         };
         let asked = if awaits_turn { group.count.min(present()) } else { group.count };
-        return connected.flat_map(answering).collect::<BTreeSet<_>>().len() as i64 >= asked;
+        let held = held.iter().filter(|alloc| alloc.task_group == group.name).map(|alloc| alloc.name.clone());
+        return connected.flat_map(answering).chain(held).collect::<BTreeSet<_>>().len() as i64 >= asked;
     }
     connected.all(|machine| {
         let has_one = state.allocs_of_node(machine.id).any(|alloc| {

@@ -6,7 +6,7 @@ use model::{Allocation, DesiredStatus, Job, Plan, TaskGroup};
 use state::State;
 
 use super::{
-    Checker, Excuse, Place, allocs_of, allows, is_canary, is_of, is_surplus, on_every_node, place, runs,
+    Checker, Excuse, Place, allocs_of, allows, is_canary, is_of, is_surplus, on_every_node, place, serves,
     verdict,
 };
 
@@ -74,8 +74,12 @@ impl Checker {
                 Some(Excuse::LateNode)
             } else if successor.is_some() {
                 None
-            } else if !on_every_node(job) && self.has_rival_after_disconnect(alloc) {
-                Some(Excuse::Reconnection)
+            } else if !on_every_node(job)
+                && self.has_rival_after_disconnect(alloc)
+                && !planned.is_out_of_service(&place(alloc))
+            {
+                // The other one serves on, so this is no update.
+                continue;
             } else {
                 let is_removed = planned.is_out_of_service(&place(alloc));
                 (is_surplus(job, alloc) || is_removed && kept_instead.next().is_some())
@@ -90,13 +94,11 @@ impl Checker {
         stops
     }
 
-    /// True for a healthy allocation of an older version that is neither a canary nor about to move. Without its
-    /// driver, it is not known to run.
+    /// True for a healthy allocation of an older version that serves, and is neither a canary nor about to move.
     pub(super) fn serves_outdated(&self, state: &State, job: &Job, alloc: &Allocation) -> bool {
         self.availability.once_healthy.contains(&alloc.id)
             && verdict(alloc) != Some(false)
-            && runs(state, alloc)
-            && state.node(alloc.node_id).is_some_and(|node| node.driver_healthy("raw_exec"))
+            && serves(state, alloc)
             && !(is_of(job, alloc) || is_canary(alloc) || alloc.is_moving())
     }
 

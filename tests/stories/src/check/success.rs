@@ -102,7 +102,7 @@ pub(super) fn waits_for_promotion(state: &State, deployment: &Deployment) -> boo
         })
 }
 
-/// True if everything that the version asks for runs and is healthy.
+/// True if everything that the version asks for runs and is healthy, apart from what an operator holds.
 pub(super) fn is_complete(state: &State, job: &Job) -> bool {
     let complete = |group: &TaskGroup| {
         let allocs =
@@ -110,7 +110,10 @@ pub(super) fn is_complete(state: &State, job: &Job) -> bool {
         let healthy: BTreeSet<Place> =
             allocs.filter(|alloc| is_healthy(state, alloc)).map(|alloc| place(alloc)).collect();
         if !on_every_node(job) || group.count == 0 {
-            return healthy.len() as i64 >= group.count;
+            let held = allocs_of(state, job.key()).filter(|alloc| {
+                alloc.task_group == group.name && alloc.holding().is_some() && alloc.next_allocation.is_nil()
+            });
+            return healthy.len() as i64 >= (group.count - held.count() as i64).max(group.count.min(1));
         }
         let mut nodes = state.nodes().filter(|node| takes(group, node));
         nodes.all(|node| healthy.iter().any(|(_, id)| *id == node.id))

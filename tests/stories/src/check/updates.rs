@@ -8,7 +8,8 @@ use state::State;
 
 use super::stops::{GroupPlan, Stop};
 use super::{
-    Checker, Excuse, Place, describe, is_canary, is_healthy, is_of, on_every_node, place, runs, version,
+    Checker, Excuse, Place, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted, on_every_node,
+    place, runs, serves, version,
 };
 
 impl Checker {
@@ -51,6 +52,14 @@ impl Checker {
                 !Excuse::PlaceWithoutNode.covers(without_node.contains(&at.0) || planned.lacks_stand_in(at))
             });
         }
+        // A lower count may give up a place that has failed, and keep one beyond the count for it.
+        let mut stand_ins = planned
+            .staying()
+            .filter(|alloc| is_surplus(job, alloc) && serves(state, alloc) && is_wanted(alloc));
+        if lacking.len() as i64 > update.max_parallel {
+            lacking
+                .retain(|at| !Excuse::LowerCount.covers(planned.gives_up(at) && stand_ins.next().is_some()));
+        }
         let mut troubled = self.availability.troubled.get(&version(job)).into_iter().flatten();
         let is_promoted = self.deployments_of(job).any(|deployment| {
             deployment.status == DeploymentStatus::Successful
@@ -61,6 +70,7 @@ impl Checker {
         } else if update.max_parallel < group.count
             && !without_node.is_empty()
             && !planned.staying().any(|alloc| runs(state, alloc))
+            && !Excuse::Overruled.covers(job.excused.is_some())
         {
             Some("an update stops the last copy while a place has no node")
         } else if troubled.any(|at| planned.is_out_of_service(at))
@@ -90,6 +100,14 @@ impl GroupPlan<'_> {
         at.0.starts_with(&format!("{}.{}[", job.id, group.name))
             && (at.1.is_nil() || state.node(at.1).is_some_and(|node| node.ready()))
             && !self.staying().any(|alloc| alloc.name == at.0 && place(alloc) == *at && serves(alloc))
+    }
+
+    /// True if a service's place has no allocation after the plan.
+    fn gives_up(&self, at: &Place) -> bool {
+        let name = |index| alloc_name(&self.job.id, &self.group.name, index);
+        at.1.is_nil()
+            && !self.staying().any(|alloc| alloc.name == at.0 && is_wanted(alloc))
+            && !self.placements().any(|placed| name(placed.index) == at.0)
     }
 
     /// True if a service's place has only allocations that cannot be reached and may be replaced, and gets no other.

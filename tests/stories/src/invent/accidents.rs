@@ -22,9 +22,9 @@ impl Author {
 }
 
 fn accident(random: &mut Random) -> String {
-    let of_tasks = ["hang", "flap", "loop", "lose-secret", "mend-all", "leader"];
-    let of_nodes = ["jam", "fill", "skew", "readdress", "driver-off", "restart"];
-    let of_machines = ["clone", "clone", "clone", "admit", "lose-state", "reclaim"];
+    let of_tasks = ["hang", "flap", "loop", "lose-secret", "oom", "mend-all", "leader"];
+    let of_nodes = ["jam", "fill", "skew", "readdress", "driver-off", "unplug", "restart"];
+    let of_machines = ["clone", "clone", "clone", "clone", "admit", "lose-state", "reclaim"];
     let verbs = *random.pick(&[of_tasks, of_nodes, of_machines]);
     let node = random.between(1, 2);
     match *random.pick(&verbs) {

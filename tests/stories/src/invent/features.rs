@@ -19,6 +19,8 @@ pub enum Feature {
     Restores,
     /// Parts that stop working without a failure, and cloned or reinstalled machines.
     Accidents,
+    /// Allocations that stop serving between any two steps, or that an operator holds.
+    Illnesses,
     /// A beginning at the feature level of an earlier release.
     Upgrade,
     /// Several regions. Such a story is about their rollouts, and has none of the other features.
@@ -37,6 +39,7 @@ const CHANCES: [(Feature, u64); 7] = [
 ];
 const CHANCE_OF_REGIONS: u64 = 4;
 const CHANCE_OF_OWN_VOLUMES: u64 = 15;
+const CHANCE_OF_ILLNESSES: u64 = 40;
 
 pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Feature> {
     if random.percent(CHANCE_OF_REGIONS) && forced.is_empty() || forced.contains(&Feature::Regions) {
@@ -50,6 +53,11 @@ pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Fe
     if forced.contains(&Feature::OwnVolumes) || is_drawn && !features.contains(&Feature::Upgrade) {
         features.retain(|feature| *feature != Feature::Upgrade);
         features.push(Feature::OwnVolumes);
+    }
+    if forced.contains(&Feature::Illnesses)
+        || Random::new(seed.rotate_left(32) ^ 1).percent(CHANCE_OF_ILLNESSES)
+    {
+        features.push(Feature::Illnesses);
     }
     features
 }

@@ -13,6 +13,14 @@ pub(crate) enum Illness {
 }
 
 impl Process {
+    /// The task lives on.
+    pub(crate) fn run_out_of_memory(&mut self, now_ns: i64) {
+        let mut event = TaskEvent::new(EventKind::Driver, now_ns, String::new());
+        event.details.insert(TaskEvent::OOM_KILLS.into(), "1".into());
+        self.history.push(event);
+        self.unreported = true;
+    }
+
     /// One second.
     pub(crate) fn suffer(&mut self, now_ns: i64, lacks_secret: bool) {
         let is_deaf = match self.illness {

@@ -13,6 +13,8 @@ pub struct Seen {
     pub allocs: Vec<Alloc>,
     /// Why it needs attention, if it does.
     pub condition: Option<model::condition::Conditions>,
+    /// What `job explain` says that it waits for.
+    pub waits: String,
     deployments: Vec<Arc<Deployment>>,
 }
 
@@ -45,6 +47,10 @@ impl Seen {
         });
         Seen {
             condition: scheduler::explain::job_condition(state, &job),
+            waits: Vec::from_iter(
+                scheduler::explain::notices(state, &job).into_iter().map(|notice| notice.text),
+            )
+            .join(" "),
             job,
             allocs: allocs.collect(),
             deployments: state.deployments_of_job(&key).cloned().collect(),
@@ -78,6 +84,17 @@ impl Seen {
         nodes
     }
 
+    /// The kind of its worst condition; empty if it needs no attention.
+    pub fn needs(&self) -> &'static str {
+        self.condition.as_ref().map_or("", |condition| condition.kind.as_str())
+    }
+
+    /// The names of the allocations that the servers have stopped, oldest first.
+    pub fn stopped(&self) -> Vec<&str> {
+        let stopped = self.allocs.iter().filter(|alloc| alloc.desired != "run" && alloc.status != "lost");
+        stopped.map(|alloc| alloc.name.as_str()).collect()
+    }
+
     /// The number of allocations with this client status.
     pub fn count(&self, status: &str) -> usize {
         self.allocs.iter().filter(|alloc| alloc.status == status).count()
@@ -95,6 +112,7 @@ impl fmt::Debug for Seen {
         for Alloc { name, node, version, desired, status, healthy, .. } in &self.allocs {
             write!(out, "\n{name} on {node}, version {version}, {desired}/{status}, healthy: {healthy:?}")?;
         }
+        write!(out, "\nneeds {:?}; {}", self.needs(), self.waits)?;
         self.deployments.iter().try_for_each(|deployment| {
             write!(
                 out,

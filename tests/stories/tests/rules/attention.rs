@@ -193,3 +193,57 @@ fn canaries_after_a_failed_deployment_do_not_end_the_shortfall() {
     let condition = story.see("web").condition.unwrap();
     assert_eq!((condition.kind, condition.well_since_ns), (ConditionKind::NotRunning, 0));
 }
+
+#[test]
+fn a_kill_for_memory_is_listed_for_an_hour_through_a_new_leader_and_a_replacement() {
+    let mut story = Script::start(1);
+    let api = story.deploy("api");
+    story.step("oom api 0");
+    let first = until(&mut story, "api", ConditionKind::OutOfMemory);
+    assert!(first.reason.contains("task t of api.g[0] on n1") && first.reason.contains("10 MB"), "{first:?}");
+    story.stop_alloc(&api.allocs[0]);
+    story.steps("leader, wait 3580");
+    assert_eq!(story.see("api").condition, Some(first));
+    story.until("api", "the end of the hour", |api| api.condition.is_none());
+}
+
+#[test]
+fn only_a_version_with_more_memory_ends_a_kill_for_memory() {
+    let mut story = Script::start(1);
+    story.deploy("api");
+    story.step("oom api 0");
+    for version in ["api release=1", "api cpu=200", "api memory=5"] {
+        story.deploy(version);
+        story.step("wait 15");
+        until(&mut story, "api", ConditionKind::OutOfMemory);
+    }
+    story.deploy("api memory=11");
+    assert_eq!(story.see("api").condition, None);
+}
+
+#[test]
+fn further_kills_in_a_crash_loop_are_one_condition_that_does_not_begin_again() {
+    let mut story = Script::start(1);
+    story.deploy("api");
+    story.steps("loop api 0, oom api 0");
+    let since_ns = until(&mut story, "api", ConditionKind::OutOfMemory).since_ns;
+    for _ in 0..30 {
+        story.steps("oom api 0, wait 7");
+        let all = story.see("api").condition.unwrap().each();
+        let kills = all.iter().filter(|own| own.kind == ConditionKind::OutOfMemory);
+        assert_eq!(Vec::from_iter(kills.map(|own| (own.since_ns, own.well_since_ns))), [(since_ns, 0)]);
+    }
+    assert_eq!(story.see("api").condition.unwrap().kind, ConditionKind::CrashLoop);
+}
+
+#[test]
+fn a_dead_link_and_a_kill_for_memory_are_stored_only_when_all_servers_know_them() {
+    let mut story = Script::at_level(model::FeatureLevel::RELEASE_0_5, 1);
+    story.deploy("api");
+    story.steps("oom api 0, unplug n1, wait 100");
+    let link = |story: &Script| story.node_conditions("n1").map(|all| (all.kind, all.since_ns > 0));
+    assert_eq!((story.see("api").condition, link(&story)), (None, Some((ConditionKind::LinkDown, false))));
+    story.steps("raise, wait 5");
+    until(&mut story, "api", ConditionKind::OutOfMemory);
+    assert_eq!(link(&story), Some((ConditionKind::LinkDown, true)));
+}

@@ -30,6 +30,19 @@ fn the_newer_version_stays_when_its_node_reports_late() {
 }
 
 #[test]
+fn new_servers_wait_also_if_the_backup_has_no_trace_of_the_jobs_data() {
+    let mut story = Script::start(0);
+    story.steps("controller up, volume v single-node-writer, node n1");
+    story.steps(&format!("job {DB}, wait 5, save, node n2 csi"));
+    story.deploy(&format!("{DB} release=1"));
+    story.steps("silence n2, restore new, node n3 csi, wait 40");
+    let db = story.see("db");
+    assert!(db.live().is_empty(), "{db:?}");
+    story.steps("back n2, wait 20");
+    assert_eq!(story.see("db").nodes(), ["n2"]);
+}
+
+#[test]
 fn only_an_operators_order_for_the_job_ends_the_wait() {
     for order in ["eval db".to_owned(), format!("job {DB} release=1")] {
         let mut story = updated_on_a_silent_node();

@@ -80,6 +80,7 @@ fn first_variables(agent: &Agent) -> Variables {
     let jwts: Value = serde_json::from_str(include_str!("../../../contract/acl_jwts.json")).unwrap();
     let variables = [
         ("NOMAD_ADDR", agent.address()),
+        ("HEARTBEAT_URL", agent.address() + "/v1/status/leader"),
         ("PUBLIC_KEY", jwts["pub"].as_str().unwrap().replace('\n', "\\n")),
         ("ISSUER", provider::start(provider::Habits::Usual)),
         ("CLIENT_SECRET", provider::CLIENT_SECRET.to_owned()),

@@ -12,7 +12,8 @@ const OPEN: &str = "/.well-known /ui /v1/status /v1/regions /v1/openapi /v1/agen
 const OPEN_ITSELF: &str = "/v1/cluster/ca";
 /// Routes that no policy opens, by prefix.
 const MANAGEMENT: &str = "/v1/acl /v1/namespace /v1/evaluations /v1/operator/raft /v1/operator/snapshot /v1/system \
-    /v1/client/call /v1/client/repair /v1/client/volume /v1/client/allocation/{alloc}/snapshot /v1/cluster/ca/rotate";
+    /v1/client/call /v1/client/repair /v1/client/volume /v1/client/allocation/{alloc}/snapshot /v1/cluster/ca/rotate \
+    /v1/operator/notifications";
 /// Routes that only reject requests, or need a WebSocket (see `streams.rs`), by suffix.
 const REJECTING: &str = "/{what} /exec /action /client/allocation/{alloc} /agent/servers";
 /// What a refusal may say.
@@ -94,7 +95,11 @@ pub(super) async fn outsiders_learn_nothing(world: &World) {
 pub(super) async fn insiders_pass(world: &World) {
     let (insider, names, mut faults) =
         (world.holder("insider", EVERYTHING, "").await, names(world).await, Vec::new());
-    for route @ (method, path) in routes(world).await.iter().filter(|(_, path)| !is_rejecting(path)) {
+    let mut routes = routes(world).await;
+    // An allocation that an earlier route has stopped is unknown after a collection. So its own collection is asked for
+    // while it still runs, and the others come last.
+    routes.sort_by_key(|(_, path)| (!path.ends_with("{alloc}/gc"), path.ends_with("/gc")));
+    for route @ (method, path) in routes.iter().filter(|(_, path)| !is_rejecting(path)) {
         let mut answer = send(world, CLIENT, &insider, route, "default", &names).await;
         if answer.0 == 403 && MANAGEMENT.split(' ').any(|prefix| path.starts_with(prefix)) {
             answer = send(world, CLIENT, &world.root, route, "default", &names).await;

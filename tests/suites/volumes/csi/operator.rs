@@ -89,6 +89,7 @@ pub(super) async fn a_wait_shows_everywhere_and_can_be_ended(site: &Site) {
     shows(site, "/ui/storage", reason).await;
     site.fault("Stage", "stuck", "");
     let alloc = site.signed("stuck", "stuck", 1).await;
+    shows(site, "/ui/storage", r#"<div><a href="/ui/jobs/stuck"#).await;
     says(
         site,
         &format!("alloc status {}", alloc["ID"].as_str().unwrap()),

@@ -12,6 +12,7 @@ use crate::session::{SessionOptions, terminal};
 
 /// The command's name, for its help.
 const NAME: &str = "alloc exec";
+const TRY_SH: &str = "Hint: if the task has no bash, try sh.";
 
 flags! {
     #[derive(Debug)]
@@ -55,11 +56,22 @@ async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {
     };
     let words = serde_json::to_string(command).map_err(|error| failed(&error.to_string()))?;
     let path = format!("/v1/client/allocation/{}/exec", path_segment(&alloc.id));
-    let status =
-        open_session(&client, console, &path, &[("task", &task), ("command", &words)], options).await?;
-    // Engines and shells give these statuses to a program that they cannot start.
-    if matches!(status, 126 | 127) && matches!(command, [only] if only.ends_with("bash")) {
-        console.error("Hint: if the task has no bash, try sh.");
+    let ended = open_session(&client, console, &path, &[("task", &task), ("command", &words)], options).await;
+    if !matches!(command, [only] if only.ends_with("bash")) {
+        return ended;
     }
-    Ok(status)
+    match ended {
+        // Engines and shells give these statuses to a program that they cannot start.
+        Ok(126 | 127) => {
+            console.error(TRY_SH);
+            ended
+        }
+        // The other drivers fail to open the session.
+        Err(failure)
+            if failure.message.contains("no such file") || failure.message.contains("not found in") =>
+        {
+            Err(Failure { message: format!("{}\n{TRY_SH}", failure.message), ..failure })
+        }
+        _ => ended,
+    }
 }

@@ -125,7 +125,7 @@ async fn drain(
         "Draining {}. If you interrupt this, the drain goes on; repeat the command to finish.",
         machine.name
     ));
-    monitor_drain(client, console, id).await?;
+    monitor_drain(client, console, id, false).await?;
     // The system jobs stop last, and a removed node could not be told to.
     while let MachineRemoval { can_drain: true, live_allocations: 1.., .. } = preview().await? {
         tokio::time::sleep(POLL).await;

@@ -19,7 +19,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("acknowledge", "Stop listing a past failure of the job as needing attention", run)
-        .note("This covers a failed run or deployment, a skipped launch, and a disk that was not migrated.")
+        .note("This covers a failed run or deployment, a skipped launch, a disk that was not migrated, and a kill for memory.")
         .usage("[options] <job>")
         .example("dump")
         .arity(Arity::one("<job>"))

@@ -76,6 +76,7 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
         return Ok(0);
     }
     let best_checks = checks::put_unhealthy_first(&client, &mut allocs).await;
+    checks::put_idle_first(&client, console, &stub.id, &mut allocs).await;
     let mut restart =
         Restart { client: &client, best_checks, console, args, pause: batching.pause, failed: 0 };
     restart.say(true, &format!("Restarting {}", allocation_count(allocs.len())));

@@ -127,6 +127,9 @@ async fn print_one(
     if let Some(attention) = attention.filter(|attention| attention.since.is_some()) {
         console.line(format!("\n{}", view::attention::paragraph(attention)));
     }
+    if let Some(troubles) = explanation.as_ref().and_then(view::hosts::troubles) {
+        console.line(format!("\n{troubles}"));
+    }
     if job.periodic.is_some() || job.parameterized_job.is_some() {
         let word = if job.parameterized_job.is_some() { "dispatch" } else { "periodic" };
         let prefix = format!("{}/{word}-", stub.id);

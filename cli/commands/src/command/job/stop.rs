@@ -1,5 +1,7 @@
 //! `job stop`: stop running jobs.
 
+mod children;
+
 use crate::args::General;
 use crate::command::print_failure;
 use crate::console::{Console, Failure, client};
@@ -13,6 +15,8 @@ flags! {
     #[derive(Debug)]
     struct JobStop {
         general: General,
+        /// Also stop the runs that a periodic or parameterized job has launched or queued
+        children: bool,
         /// Return immediately instead of monitoring the evaluation
         detach: bool,
         /// Priority of the evaluation, 1 to 100. Default: the job's priority
@@ -65,6 +69,9 @@ async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
 }
 
 async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str) -> Result<u8, Failure> {
+    if args.children && children::are_orphans(client, prefix).await {
+        return children::stop(client, console, prefix, &query(args)).await.map(|()| 0);
+    }
     let stub = find::job(client, prefix).await?;
     // Confirm a prefix match, so that the wrong job is not stopped by accident.
     let question = format!("Are you sure you want to stop job {:?}?", stub.id);
@@ -81,20 +88,18 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
         return Ok(0);
     }
     let client = client.in_namespace(&stub.namespace);
-    let priority = args.eval_priority.unwrap_or(0).to_string();
-    let mut query = vec![("purge", flag(args.purge)), ("global", flag(args.global))];
-    if args.eval_priority.is_some() {
-        query.push(("eval_priority", &priority));
-    }
-    if args.no_shutdown_delay {
-        query.push(("no_shutdown_delay", "true"));
-    }
+    let query = query(args);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let error_prefix = format!("Error deregistering job with id {} err", crate::output::visible(&stub.id));
     let (answer, _) = client
-        .delete::<DeregisterResponse>(&path, &query)
+        .delete::<DeregisterResponse>(&path, &borrowed(&query))
         .await
         .map_err(|e| Failure::because(&error_prefix, &e))?;
+    if args.children {
+        children::stop(&client, console, &stub.id, &query).await?;
+    } else if stub.periodic || stub.parameterized_job {
+        children::tell_what_goes_on(&client, console, &stub).await;
+    }
     if answer.eval_id.is_empty() {
         return Ok(0);
     }
@@ -105,6 +110,13 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
     monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
 }
 
-fn flag(on: bool) -> &'static str {
-    if on { "true" } else { "false" }
+fn query(args: &JobStop) -> Vec<(&'static str, String)> {
+    let mut query = vec![("purge", args.purge.to_string()), ("global", args.global.to_string())];
+    query.extend(args.eval_priority.map(|priority| ("eval_priority", priority.to_string())));
+    query.extend(args.no_shutdown_delay.then(|| ("no_shutdown_delay", "true".to_owned())));
+    query
+}
+
+fn borrowed<'a>(query: &'a [(&'static str, String)]) -> Vec<(&'static str, &'a str)> {
+    query.iter().map(|(name, value)| (*name, value.as_str())).collect()
 }

@@ -41,6 +41,8 @@ flags! {
         ignore_system: bool,
         /// Stop this job of -namespace although it is protected. May be repeated
         unprotect: Vec<String> = value("job"),
+        /// Return when only protected allocations are left that cannot move, and the rest of their groups serves. They run on
+        keep_protected: bool,
         /// With -disable: the node stays ineligible
         keep_ineligible: bool,
         /// Message stored with the drain
@@ -77,7 +79,7 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let id = target(&client, args.own, args.node.as_deref(), "drain").await?;
     if !args.enable && !args.disable {
-        return watch(&client, console, &id).await;
+        return watch(&client, console, &id, args.keep_protected).await;
     }
     if args.enable {
         let is_unprotected = |job: &String| args.force || args.unprotect.contains(job);
@@ -128,7 +130,7 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
     }
     say(console, "Ctrl-C to stop monitoring: will not cancel the node drain");
     say(console, &format!("Node {id:?} drain strategy set"));
-    monitor_drain(&client, console, &id).await
+    monitor_drain(&client, console, &id, args.keep_protected).await
 }
 
 /// The deadline in nanoseconds: 0 for none, -1 for immediately.
@@ -156,20 +158,45 @@ fn say(console: Console, text: &str) {
     console.line(format!("{}: {}", output::absolute(now_ns), output::visible(text)));
 }
 
-async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
-    if !draining(client, id).await? {
+async fn watch(client: &ApiClient, console: Console, id: &str, keeps_protected: bool) -> Result<u8, Failure> {
+    if node(client, id).await?.drain_strategy.is_none() {
         console.error("No drain strategy set");
         return Ok(0);
     }
     say(console, &format!("Monitoring node {id:?}: Ctrl-C to detach monitoring"));
-    monitor_drain(client, console, id).await
+    monitor_drain(client, console, id, keeps_protected).await
 }
 
-pub(crate) async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
+/// If it `keeps_protected`, it also returns when the drain can do no more.
+pub(crate) async fn monitor_drain(
+    client: &ApiClient,
+    console: Console,
+    id: &str,
+    keeps_protected: bool,
+) -> Result<u8, Failure> {
     let client = &client.patient(true);
     let mut stranded = Stranded::new(client, console, id);
-    while draining(client, id).await? {
+    while node(client, id).await?.drain_strategy.is_some() {
         stranded.tell_now_and_then().await;
+        if let Some(names) = stranded.only_protected_left(keeps_protected).await {
+            if keeps_protected {
+                say(
+                    console,
+                    &format!("Only protected allocations are left on node {id:?}, and run on: {names}"),
+                );
+                say(
+                    console,
+                    &format!(
+                        "The machine may restart now. Afterwards, run `drover node eligibility -enable {id}`"
+                    ),
+                );
+                return Ok(0);
+            }
+            console.error(format!(
+                "Warning: The drain stays open for {}. To restart the machine with that on it, press Ctrl-C, or use -keep-protected next time.",
+                output::visible(&names)
+            ));
+        }
         tokio::time::sleep(PAUSE).await;
     }
     say(console, &format!("Drain complete for node {id}"));
@@ -178,25 +205,37 @@ pub(crate) async fn monitor_drain(client: &ApiClient, console: Console, id: &str
         alloc.job.as_ref().is_some_and(|job| job.kind.as_deref() == Some("system"))
             || !matches!(alloc.client_status.as_str(), "pending" | "running")
     };
-    loop {
+    let allocs = loop {
         let (allocs, _) = client
             .get_typed::<Vec<Allocation>>(&path, &[])
             .await
             .map_err(|e| Failure::because("Error monitoring drain", &e))?;
         if allocs.iter().all(ended) {
-            break;
+            break allocs;
         }
         tokio::time::sleep(PAUSE).await;
+    };
+    let is_out_of_contact = matches!(node(client, id).await?.status.as_str(), "down" | "disconnected");
+    let lost =
+        allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "lost" | "unknown")).count();
+    if is_out_of_contact && lost > 0 {
+        say(
+            console,
+            &format!(
+                "Node {id:?} cannot be reached, so {lost} of its allocations are lost and may still run"
+            ),
+        );
+    } else {
+        say(console, &format!("All allocations on node {id:?} have stopped"));
     }
-    say(console, &format!("All allocations on node {id:?} have stopped"));
     stranded.tell_at_the_end().await;
     Ok(0)
 }
 
-async fn draining(client: &ApiClient, id: &str) -> Result<bool, Failure> {
+async fn node(client: &ApiClient, id: &str) -> Result<Node, Failure> {
     let (node, _) = client
         .get_typed::<Node>(&format!("/v1/node/{id}"), &[])
         .await
         .map_err(|e| Failure::because("Error monitoring drain", &e))?;
-    Ok(node.drain_strategy.is_some())
+    Ok(node)
 }

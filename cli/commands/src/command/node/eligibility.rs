@@ -39,10 +39,17 @@ async fn run(args: &NodeEligibility, console: Console) -> Result<u8, Failure> {
     let id = target(&client, args.own, args.node.as_deref(), "eligibility").await?;
     let word = if args.enable { "eligible" } else { "ineligible" };
     let body = NodeUpdateEligibilityRequest { node_id: id.clone(), eligibility: word.to_owned() };
-    client
-        .put::<_, Value>(&format!("/v1/node/{id}/eligibility"), &[], &body)
-        .await
-        .map_err(|e| Failure::because("Error updating scheduling eligibility", &e))?;
+    client.put::<_, Value>(&format!("/v1/node/{id}/eligibility"), &[], &body).await.map_err(|error| {
+        let failure = Failure::because("Error updating scheduling eligibility", &error);
+        if !failure.message.contains("while it is draining") {
+            return failure;
+        }
+        let message = format!(
+            "{}\nTo cancel the drain and make the node eligible, run `drover node drain -disable {id}`",
+            failure.message
+        );
+        Failure { message, ..failure }
+    })?;
     console.line(format!("Node {id:?} scheduling eligibility set: {word} for scheduling"));
     Ok(0)
 }

@@ -8,6 +8,8 @@ data_dir   = @data_dir@
 
 # The address at which the other machines reach this one.
 bind_addr = @address@
+# When the machine loses one of these addresses, the agent takes the new one of that device.
+follow_addresses = @follow_addresses@
 addresses {
   http = @http_addresses@
 }

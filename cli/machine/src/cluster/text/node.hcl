@@ -13,6 +13,8 @@ client {
   reserved {
     cpu    = @reserved_mhz@ # MHz
     memory = @reserved_mb@ # MB
+
+    reserved_ports = @agent_ports@
   }
 
   # A job chooses QEMU's arguments, and reaches the whole machine with them.

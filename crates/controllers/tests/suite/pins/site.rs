@@ -172,7 +172,7 @@ impl Site {
             let (seed, state) = (self.cluster.seed(), &self.cluster.state);
             let Drains { allocs, nodes, .. } = Drainer::new(state).decide(state, self.cluster.now_ns, 100);
             self.cluster.apply(Command::Operate {
-                operation: Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed },
+                operation: Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed, seen_index: None },
             });
         }
     }

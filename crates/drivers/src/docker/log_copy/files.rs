@@ -106,6 +106,12 @@ impl Files {
         }
     }
 
+    /// The engine's next file has none of the written messages, but may begin with others of their time.
+    pub(super) fn begin_next_file(&mut self) {
+        self.streams.iter_mut().for_each(|stream| stream.last.count = 0);
+        self.save();
+    }
+
     /// Writes the messages that are new, then updates the checkpoint.
     pub(super) fn write(mut self, messages: &[Message]) -> Self {
         let mut texts = [Vec::new(), Vec::new()];

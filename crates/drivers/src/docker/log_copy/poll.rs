@@ -35,6 +35,9 @@ impl Output {
                 continue;
             }
             attempt = 0;
+            if matches!(read, Read::Skipped) {
+                continue;
+            }
             let pause = if files.newest() == before { IDLE_PAUSE } else { BUSY_PAUSE };
             let _ = timeout(pause, self.until_ended()).await;
         }

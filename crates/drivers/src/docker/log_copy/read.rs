@@ -67,6 +67,7 @@ impl Output {
             Ok(client) => client,
             Err(error) => return Ok((files, Read::Failed(error))),
         };
+        files = self.copy_replaced(files).await?;
         let (newest, follow) = (files.newest(), reach == Reach::Follow);
         let since = newest.filter(|_| tail == WHOLE).map_or(0, |time| time.as_second() - OVERLAP_SECONDS);
         let options = LogsOptions { follow, since: i32::try_from(since).unwrap_or(0), ..options(tail) };
@@ -86,13 +87,18 @@ impl Output {
             let cut = reach.cut(&messages);
             if let Some(oldest) = messages.iter().filter(|_| first).find_map(Message::time) {
                 first = false;
+                // The response may be from either file.
+                if self.open_logs.lock().has_replaced() {
+                    return Ok((files, Read::Skipped));
+                }
+                let is_next_file = self.open_logs.lock().is_next(oldest);
                 files.rewind();
                 match newest {
                     // The parts of a long line have one time, so an equal time may be the middle of the line.
                     Some(newest) if oldest >= newest && tail != WHOLE => return Ok((files, Read::TooShort)),
                     // The read that writes these messages marks the gap.
                     _ if cut == Some(0) => {}
-                    Some(newest) if oldest > newest => files.mark(gap::TEXT),
+                    Some(newest) if oldest > newest && !is_next_file => files.mark(gap::TEXT),
                     None if self.has_used_every_file().await => files.mark(gap::TEXT),
                     _ => {}
                 }

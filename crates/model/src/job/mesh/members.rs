@@ -19,6 +19,12 @@ impl Job {
     pub fn mesh_names(&self) -> impl Iterator<Item = &str> {
         self.mesh_services().map(|service| service.name.as_str())
     }
+
+    /// True if only gateways have this name in the job. They take no calls from the mesh.
+    pub fn is_only_gateway(&self, name: &str) -> bool {
+        let mut named = self.mesh_services().filter(|service| service.name == name).peekable();
+        named.peek().is_some() && named.all(|service| service.gateway().is_some())
+    }
 }
 
 impl TaskGroup {

@@ -6,6 +6,7 @@ use crate::job::Artifact;
 
 /// Artifact checksum types and their lengths in bytes.
 const CHECKSUMS: [(&str, usize); 4] = [("md5", 16), ("sha1", 20), ("sha256", 32), ("sha512", 64)];
+const ARCHIVE_ENDINGS: [&str; 10] = ["tar", "zip", "gz", "tgz", "bz2", "tbz2", "xz", "txz", "zst", "tzst"];
 
 impl Artifact {
     pub(super) fn faults(&self) -> Faults {
@@ -17,11 +18,26 @@ impl Artifact {
         if !["any", "file", "dir"].contains(&mode) {
             faults.add(format!("invalid artifact mode \"{mode}\"; must be one of: any, file, dir"));
         }
+        if mode == "dir" && self.is_plain_http() {
+            faults.add(
+                "mode = \"dir\" needs an archive, because HTTP cannot list a directory; leave mode out for a single \
+                 file, or begin the source with git:: or s3::",
+            );
+        }
         if self.relative_dest.as_deref().is_some_and(escapes) {
             faults.add("destination escapes allocation directory");
         }
         faults.extend(self.getter_options.get("checksum").and_then(|sum| checksum_fault(sum)));
         faults
+    }
+
+    /// False if it may be an archive. The node judges those.
+    fn is_plain_http(&self) -> bool {
+        let source = self.getter_source.to_ascii_lowercase();
+        let may_be_archive = self.getter_options.contains_key("archive")
+            || ["${", "%", "archive="].iter().any(|sign| source.contains(sign))
+            || source.split(['.', '/', '?', '#', ' ']).any(|word| ARCHIVE_ENDINGS.contains(&word));
+        (source.starts_with("http://") || source.starts_with("https://")) && !may_be_archive
     }
 }
 

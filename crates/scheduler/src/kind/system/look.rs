@@ -11,7 +11,7 @@ use crate::feasible::in_reach;
 use crate::reconcile::canaries::Difference;
 use crate::reconcile::place::{Course, NoAttempt, Place};
 use crate::reconcile::presence::{self, Presence};
-use crate::reconcile::rollout::{Rollout, reliance};
+use crate::reconcile::rollout::Rollout;
 use crate::reconcile::staying::Staying;
 
 impl<'a> Survey<'a> {
@@ -89,7 +89,7 @@ impl<'a> Survey<'a> {
         self.changes.total += 1;
         self.updated += 1;
         self.canaries += i64::from(alloc.is_canary());
-        !alloc.serves()
+        !self.outset.is_proven(alloc)
     }
 
     /// An evaluation replaces a system job's failed allocations, except those that stop a deployment. A blocked one does
@@ -135,7 +135,7 @@ impl<'a> Survey<'a> {
             (
                 !alloc.is_canary(),
                 self.input.state.revisions(&alloc.job).is_stable(),
-                reliance(alloc),
+                self.outset.reliance(alloc),
                 alloc.job_version,
             )
         };
@@ -170,15 +170,18 @@ impl<'a> Survey<'a> {
 
     fn update_in_place(&mut self, alloc: &Allocation) {
         self.changes.update_in_place(alloc);
-        self.changes.add(Place { is_unproven: !alloc.serves(), ..place_of(alloc, Course::Serves) });
+        self.changes
+            .add(Place { is_unproven: !self.outset.is_proven(alloc), ..place_of(alloc, Course::Serves) });
     }
 
     /// Gives new checks to as many allocations as the replacements have left room for.
     pub(super) fn update_paced(&mut self, rollout: &Rollout<'a>) {
-        let room = if rollout.gate.advances() { rollout.room(&self.changes.places, |_| true) } else { 0 };
-        self.paced.order_by_key(|alloc| reliance(alloc));
-        for (turn, alloc) in std::mem::take(&mut self.paced).into_iter().enumerate() {
-            match turn < room {
+        let outset = self.outset;
+        self.paced.order_by_cached_key(|alloc| outset.reliance(alloc));
+        let wanted = if rollout.gate.advances() { self.paced.clone() } else { Vec::new() };
+        let chosen = self.choose(rollout, &wanted);
+        for alloc in std::mem::take(&mut self.paced) {
+            match chosen.contains(&alloc.id) {
                 true => self.update_in_place(alloc),
                 false => self.leave(alloc, Course::Serves, false),
             }

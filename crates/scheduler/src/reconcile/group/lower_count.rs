@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use model::JobType;
+use model::injected_faults::{self, Bug};
 use model::node::target;
+use model::{Allocation, JobType};
 use sorting::SliceOrder;
 
 use crate::rank::spread::{self, Goal};
 use crate::reconcile::rollout::Outset;
 use crate::reconcile::slot::Slot;
+use crate::stops::Reliance;
 
 /// Swaps slots, so that `beyond` has those that go. An allocation that stays keeps its name, and its successor gets that
 /// of its new position. Batch work, `per_alloc` volumes and the claims of a protected group belong to their names, so those go by name.
@@ -24,7 +26,11 @@ pub(super) fn keep_the_best<'a>(outset: &Outset<'a>, counted: &mut [Slot<'a>], b
         return;
     }
     let all: Vec<&Slot<'a>> = counted.iter().chain(&*beyond).collect();
-    let worths: Vec<_> = all.iter().map(|slot| slot.worth(job)).collect();
+    let reliance = |alloc: &Allocation| match injected_faults::is_active(Bug::LowerCountTrustsOldVerdict) {
+        true => Reliance::given(alloc, alloc.runs_healthy()),
+        false => Reliance::on(outset.input.state, alloc),
+    };
+    let worths: Vec<_> = all.iter().map(|slot| slot.worth(job, reliance)).collect();
     let mut worst_first: Vec<usize> = (0..all.len()).rev().collect();
     worst_first.order_by_key(|at| worths[*at]);
     let (mut balance, mut goes, mut left) =

@@ -3,7 +3,7 @@
 use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::plan::Rescheduled;
-use model::{Allocation, ClientStatus, EvalStatus, JobType, Trigger};
+use model::{Allocation, ClientStatus, DesiredStatus, EvalStatus, JobType, Trigger};
 use state::Gate;
 
 use super::GroupReconciler;
@@ -42,7 +42,7 @@ impl<'a> GroupReconciler<'a> {
             matches!(occupant, Occupant::Awaited(alloc) if !alloc.next_allocation.is_nil());
         place.is_unproven = places_new
             || has_lost_stand_in
-            || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc));
+            || last.is_some_and(|alloc| answers_for(alloc) && !self.outset.is_proven(alloc));
         // A later deployment of a version does not wait for a place that the version has given up before.
         let is_past = |alloc: &Allocation| {
             self.outset.input.rolled_out && alloc.is_of(self.outset.job) && !self.outset.owns(alloc)
@@ -51,10 +51,15 @@ impl<'a> GroupReconciler<'a> {
         {
             self.changes.total -= i64::from(is_past(alloc));
         }
-        let without_room = self.outset.input.without_room.get(&self.outset.group.name);
+        // A good version must not fail for a place that an operator keeps empty, nor succeed without any allocation.
+        if role == Role::Counted && matches!(place.course, Course::Waits { why: Wait::Held, .. }) {
+            place.is_unproven = false;
+            self.changes.total -= i64::from(self.changes.total > 1);
+        }
         place.lacks_room = place.request().is_some()
             && role == Role::Counted
-            && without_room.is_some_and(|indexes| indexes.contains(&index));
+            && self.outset.input.eval.is_some()
+            && self.outset.finds_no_room(index);
         let updates = &mut self.changes.updates;
         match &mut place.course {
             Course::Starts(wanted) if role == Role::Canary => {
@@ -71,6 +76,11 @@ impl<'a> GroupReconciler<'a> {
     fn course(&mut self, at: Vacancy, occupant: Occupant<'a>, role: Role) -> Course {
         let held = Course::Waits { why: Wait::Gate, until_ns: None };
         match occupant {
+            Occupant::Present(alloc) | Occupant::Failed(alloc) | Occupant::Vacated(alloc)
+                if alloc.is_held() =>
+            {
+                self.hold(alloc)
+            }
             Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => self.migrate(at, alloc),
             Occupant::Present(_) => Course::Serves,
             Occupant::Awaited(alloc) => presence::wait_for_node(&self.outset.input, alloc),
@@ -93,9 +103,30 @@ impl<'a> GroupReconciler<'a> {
             Occupant::Empty if role == Role::Canary || at.gate.fills() => {
                 Course::starts(PlacementRequest { index: at.index, ..PlacementRequest::default() })
             }
+            Occupant::Empty
+                if at.gate == Gate::Failed
+                    && self.outset.job.is_scaled_after_failure(&self.outset.group.name) =>
+            {
+                let older_version =
+                    self.outset.input.state.revisions(self.outset.job).stable_with(&self.outset.group.name);
+                Course::starts(PlacementRequest {
+                    index: at.index,
+                    older_version,
+                    ..PlacementRequest::default()
+                })
+            }
             Occupant::Empty => held,
             Occupant::Finished(_) => Course::Done,
         }
+    }
+
+    fn hold(&mut self, alloc: &Allocation) -> Course {
+        // The loss of its node has stopped it in this plan already.
+        let is_stopped = self.changes.stops.iter().any(|stop| stop.alloc_id == alloc.id);
+        if alloc.desired_status == DesiredStatus::Run && !is_stopped {
+            self.changes.stop_needless(&self.outset.input, alloc, Leaving::Operator);
+        }
+        Course::Waits { why: Wait::Held, until_ns: None }
     }
 
     /// True for a surge whose drain was cancelled, or whose move was planned for an earlier version. The drainer is
@@ -109,11 +140,6 @@ impl<'a> GroupReconciler<'a> {
     /// A new version of a batch job is new work, whatever became of the old.
     fn is_interrupted(&self, alloc: &Allocation) -> bool {
         alloc.is_of(self.outset.job) && alloc.leaving() == Some(Leaving::Interrupted)
-    }
-
-    fn is_proven(&self, alloc: &Allocation) -> bool {
-        alloc.serves()
-            && self.outset.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
     }
 
     /// A migration stops an unprotected allocation even if its replacement does not fit. It trades a running version only
@@ -241,7 +267,7 @@ impl<'a> GroupReconciler<'a> {
             previous: alloc.id,
             older_version: if at.gate.fills() { None } else { self.version_of(alloc) },
             avoid: failed.then_some(alloc.node_id).into_iter().chain(failed_on).collect(),
-            prefer: (disk.sticky || disk.migrate).then_some(alloc.node_id),
+            prefer: (disk.sticky || disk.migrate || alloc.holding().is_some()).then_some(alloc.node_id),
             urgency: Urgency::Replacement,
             ..PlacementRequest::default()
         }

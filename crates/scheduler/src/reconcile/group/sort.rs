@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::Allocation;
 use model::alloc::Leaving;
+use model::{Allocation, JobType};
 use state::Gate;
 
 use super::lower_count;
@@ -55,7 +55,11 @@ pub(super) fn sort<'a>(
     let (counts, is_promoted) = (earlier_counts(outset, allocs), !outset.awaits_promotion());
     for alloc in allocs.iter().map(|alloc| &***alloc) {
         let (index, presence) = (slot_of(outset, alloc), changes.follow_node(input, alloc));
-        let wanted_since = counts.iter().find(|(_, count)| *count <= index).map_or(0, |(until, _)| *until);
+        // A lower count marks the failed allocations that it removes, so an overtaken one has not removed this.
+        let is_unmarked = alloc.awaits_rescheduling() && alloc.job.kind == JobType::Service;
+        let has_ended_it = |count: Option<u64>| count.is_none_or(|count| count <= index && !is_unmarked);
+        let wanted_since =
+            counts.iter().find(|(_, count)| has_ended_it(*count)).map_or(0, |(until, _)| *until);
         let ours = outset.owns(alloc);
         // A purge stops everything, also if its evaluation was superseded by that of a new job with the same id.
         let purged = alloc.job_create_index != job.create_index;
@@ -102,13 +106,14 @@ fn slot_of(outset: &Outset<'_>, alloc: &Allocation) -> u64 {
 }
 
 /// The count that each earlier version asked for and until which index, newest first. What ended before a stop or a lower
-/// count was over is history.
-fn earlier_counts(outset: &Outset<'_>, allocs: &[&Arc<Allocation>]) -> Vec<(u64, u64)> {
+/// count was over is history. A version that is stopped, or lacks the group, has no count.
+fn earlier_counts(outset: &Outset<'_>, allocs: &[&Arc<Allocation>]) -> Vec<(u64, Option<u64>)> {
     if allocs.iter().all(|alloc| alloc.is_of(outset.job)) {
         return Vec::new();
     }
-    let count =
-        |job: &model::Job| job.group(&outset.group.name).filter(|_| !job.stop).map_or(0, |group| group.count);
+    let count = |job: &model::Job| {
+        job.group(&outset.group.name).filter(|_| !job.stop).map(|group| group.count.unsigned_abs())
+    };
     let versions = outset.input.state.job_versions(outset.input.key);
-    versions.windows(2).map(|pair| (pair[0].job_modify_index, count(&pair[1]).unsigned_abs())).collect()
+    versions.windows(2).map(|pair| (pair[0].job_modify_index, count(&pair[1]))).collect()
 }

@@ -14,9 +14,11 @@ use crate::reconcile::staying::Staying;
 /// All that can be found out about a group before it is known whether the job keeps its surplus.
 pub(in crate::reconcile) struct Survey<'a> {
     pub(super) outset: Outset<'a>,
+    /// The group's, in the order of their ids.
+    pub(super) allocs: Vec<&'a Arc<Allocation>>,
     pub(super) changes: GroupChanges,
     pub(super) slots: Slots<'a>,
-    /// An allocation of the new version is healthy.
+    /// An allocation of the new version is healthy, beside some of older ones.
     pub(super) trusted: bool,
     /// The group's `update.canary`, within the job's limit.
     pub(super) canaries_max: i64,
@@ -29,13 +31,13 @@ pub(in crate::reconcile) struct Survey<'a> {
 impl<'a> Survey<'a> {
     pub(in crate::reconcile) fn new(
         outset: Outset<'a>,
-        allocs: &[&'a Arc<Allocation>],
+        allocs: Vec<&'a Arc<Allocation>>,
         staying: &mut Staying<'a>,
         canaries_max: i64,
     ) -> Self {
         let Outset { job, group, stage, .. } = outset;
         let mut changes = GroupChanges { total: group.count, ..GroupChanges::new(&group.name) };
-        let mut slots = sort(&outset, allocs, &mut changes);
+        let mut slots = sort(&outset, &allocs, &mut changes);
         let is_first = stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
         let (mut has_older, mut tries) = (false, false);
         let may_differ = !allocs.iter().all(|alloc| alloc.is_of(job))
@@ -52,9 +54,9 @@ impl<'a> Survey<'a> {
         };
         let mut beside = allocs.iter().filter(|alloc| is_beside(alloc));
         tries |= beside.any(|alloc| may_call_later(&outset, alloc, Outlook::Stays, staying));
-        let trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
+        let trusted = may_differ && allocs.iter().any(|alloc| alloc.is_of(job) && outset.is_proven(alloc));
         let has_work = group.count > 0 && (is_first || has_older);
-        Survey { outset, changes, slots, trusted, canaries_max, has_work, tries }
+        Survey { outset, allocs, changes, slots, trusted, canaries_max, has_work, tries }
     }
 
     /// The canaries of the deployment that exists or would begin now.

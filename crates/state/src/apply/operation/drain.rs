@@ -123,7 +123,14 @@ impl Tx<'_> {
     }
 
     /// Applies the drainer's decisions, skipping nodes whose drain was cancelled in the meantime.
-    pub(super) fn advance_drains(&mut self, allocs: &[AllocId], nodes: &[NodeId], seed: Seed) {
+    pub(super) fn advance_drains(
+        &mut self,
+        allocs: &[AllocId],
+        nodes: &[NodeId],
+        seed: Seed,
+        seen_index: Option<u64>,
+    ) {
+        let overtaken = self.overtaken_jobs(allocs.iter(), seen_index);
         let mut jobs = BTreeSet::new();
         for id in allocs {
             let Some(old) = self.state.alloc(*id).filter(|alloc| !alloc.terminal()).cloned() else {
@@ -133,8 +140,10 @@ impl Tx<'_> {
                 continue;
             };
             let mut alloc = (*old).clone();
-            if drain.forced(self.now_ns) && !drain.spares(&alloc) {
+            if drain.forced(self.now_ns) && !self.state.drain_spares(drain, &alloc) {
                 self.tell_to_migrate(&mut alloc);
+            } else if !overtaken.is_empty() && overtaken.contains(&alloc.job_key()) {
+                continue;
             } else {
                 self.begin_move(&mut alloc);
             }

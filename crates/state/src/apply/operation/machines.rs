@@ -50,10 +50,7 @@ impl Tx<'_> {
             .into_iter()
             .filter(|event| !matches!(event, crate::Event::HostVolume { .. }));
         self.events.extend(news);
-        let stop = DesiredTransition { migrate: Some(true), ..DesiredTransition::default() };
-        let left = self.state.allocs_of_node(former).filter(|alloc| alloc.occupies());
-        let stops: Vec<_> = left.map(|alloc| (alloc.id, stop)).collect();
-        self.transition_allocs(&stops, &[]);
+        self.give_up_allocs_of(former);
         let claims = old.claims_kept_by(&node);
         // The node has claimed the jobs' own volumes when it got them.
         node.volume_claims
@@ -61,6 +58,14 @@ impl Tx<'_> {
         node.volume_claims.extend(claims);
         self.put_with_event(node, format!("The node has taken the place of node {}", former.short()));
         Ok(answer)
+    }
+
+    /// Stops what a node that is gone for good still has, as `alloc stop` would. Its evaluations come with its purge.
+    pub(super) fn give_up_allocs_of(&mut self, node: NodeId) {
+        let stop = DesiredTransition { migrate: Some(true), ..DesiredTransition::default() };
+        let left = self.state.allocs_of_node(node).filter(|alloc| alloc.occupies());
+        let stops: Vec<_> = left.map(|alloc| (alloc.id, stop)).collect();
+        self.transition_allocs(&stops, &[]);
     }
 
     fn own_node(&self, id: NodeId) -> Result<Node, Refusal> {

@@ -38,6 +38,10 @@ impl Tx<'_> {
             MembershipChange::Remove { id, seed } => self.remove_machine(*id, *seed)?,
             MembershipChange::Expel { id, seed, is_collected, displaced } => {
                 self.remove_machine(*id, *seed)?;
+                // Its key is refused from now on, so nothing can wait for its return.
+                if !is_collected && self.has_rule(crate::Rule::RemovalGivesAllocationsUp) {
+                    self.give_up_allocs_of(*id);
+                }
                 self.record_removed_key(*id, *is_collected, displaced);
             }
         }

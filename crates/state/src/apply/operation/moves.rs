@@ -1,10 +1,11 @@
-//! Records the moves of a rebalancing, and the steps of moves and surges.
+//! Records the moves of a rebalancing, and the steps of moves, surges and rolling restarts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::alloc::{AskedMove, Leaving};
 use model::id::{AllocId, JobKey};
-use model::{Allocation, ClientStatus, Trigger};
+use model::{Allocation, Trigger};
+use sorting::Inserted;
 
 use crate::apply::Tx;
 use crate::command::operation::MoveSteps;
@@ -23,20 +24,44 @@ impl Tx<'_> {
         }
     }
 
-    pub(super) fn advance_moves(&mut self, steps: &MoveSteps) {
+    /// The jobs of these allocations in which another paced stop has overtaken the leader's decision. It decides again.
+    pub(super) fn overtaken_jobs<'i>(
+        &self,
+        ids: impl Iterator<Item = &'i AllocId>,
+        seen_index: Option<u64>,
+    ) -> BTreeSet<JobKey> {
+        let Some(seen_index) = seen_index else { return BTreeSet::new() };
+        let mut allocs = Vec::from_iter(ids.filter_map(|id| self.state.alloc(*id)));
+        allocs.dedup_by(|one, next| (&one.namespace, &one.job_id) == (&next.namespace, &next.job_id));
+        let mut jobs: BTreeSet<JobKey> = allocs.iter().map(|alloc| alloc.job_key()).inserted();
+        jobs.retain(|key| self.state.is_budget_used_after(key, seen_index));
+        jobs
+    }
+
+    pub(super) fn advance_moves(&mut self, steps: &MoveSteps, seen_index: Option<u64>) {
+        let overtaken =
+            self.overtaken_jobs(steps.begin.iter().chain(&steps.finish).chain(&steps.restart), seen_index);
+        let mut turns = BTreeMap::<JobKey, BTreeSet<AllocId>>::new();
+        for alloc in steps.restart.iter().filter_map(|id| self.state.alloc(*id)) {
+            turns.entry(alloc.job_key()).or_default().insert(alloc.id);
+        }
+        for (key, ids) in turns.iter().filter(|(key, _)| !overtaken.contains(key)) {
+            self.grant_turns(key, ids);
+        }
+        let is_current = |alloc: &Allocation| !overtaken.contains(&alloc.job_key());
         let mut jobs = BTreeSet::new();
         for id in &steps.begin {
             let version = |alloc: &Allocation| self.state.job(&alloc.job_key()).map(|job| job.version);
             let is_due = |alloc: &Allocation| {
                 alloc.asked_move().is_some_and(|to| Some(to.job_version) == version(alloc))
             };
-            if let Some(mut alloc) = self.unmarked(*id).filter(is_due) {
+            if let Some(mut alloc) = self.unmarked(*id).filter(is_due).filter(is_current) {
                 self.begin_move(&mut alloc);
                 jobs.insert(self.put_moved(alloc));
             }
         }
         for id in &steps.finish {
-            if let Some(mut alloc) = self.unmarked(*id).filter(Allocation::surges) {
+            if let Some(mut alloc) = self.unmarked(*id).filter(Allocation::surges).filter(is_current) {
                 self.tell_to_migrate(&mut alloc);
                 jobs.insert(self.put_moved(alloc));
             }
@@ -63,13 +88,7 @@ impl Tx<'_> {
 
     /// Marks an allocation to leave its node: with a surge if its group wants one and the service relies on it.
     pub(super) fn begin_move(&self, alloc: &mut Allocation) {
-        let job = self.state.job(&alloc.job_key());
-        let wanted = job.and_then(|job| job.group(&alloc.task_group)).filter(|group| group.asks_for_surge());
-        let possible = wanted.is_some_and(|new| {
-            new.surge_obstacle().is_none() && alloc.group().is_some_and(|old| old.surge_obstacle().is_none())
-        });
-        let works = alloc.client_status == ClientStatus::Running && alloc.verdict() != Some(false);
-        if alloc.surges() || possible && works && !alloc.is_canary() && !alloc.is_moving() {
+        if alloc.surges() || self.state.job(&alloc.job_key()).is_some_and(|job| alloc.would_surge(job)) {
             alloc.change_pacing(|pacing| pacing.surges = true);
         } else {
             self.tell_to_migrate(alloc);

@@ -62,6 +62,9 @@ impl Tx<'_> {
             }
             self.empty_namespace(name);
         }
+        if self.has_rule(Rule::MeshNamesFollowTheirUse) {
+            self.release_mesh_names(name);
+        }
         if let Some(old) = self.state.cluster.namespaces.remove(name) {
             self.state.recount_quota(&old.quota);
         }

@@ -42,6 +42,14 @@ impl Tx<'_> {
         if let Some(report) = &found.report {
             alloc = self.reported(&alloc, report);
         }
+        if stored.as_ref().is_none_or(|stored| stored.terminal()) && !alloc.terminal()
+            || stored.is_none() && alloc.awaits_rescheduling()
+        {
+            // The node may be about to make them, or a task has written to them before it failed.
+            let brought =
+                alloc.group().into_iter().flat_map(|group| group.own_volumes(alloc.index().unwrap_or(0)));
+            self.claim_own_volumes(&alloc, brought);
+        }
         if !alloc.terminal() && stored.as_ref().is_none_or(|stored| stored.terminal()) {
             self.make_room_for(node, &mut alloc);
         }
@@ -101,10 +109,6 @@ impl Tx<'_> {
 
     /// Accounts for a running allocation that the backup does not have as running.
     fn make_room_for(&mut self, node: &Node, alloc: &mut Allocation) {
-        // The node may be about to make them.
-        let brought =
-            alloc.group().into_iter().flat_map(|group| group.own_volumes(alloc.index().unwrap_or(0)));
-        self.claim_own_volumes(alloc, brought);
         let fits = |leaving: &BTreeSet<AllocId>| {
             self.state.node_takes(node, leaving, [&alloc.resources].into_iter()).is_ok()
         };
@@ -142,7 +146,8 @@ impl Tx<'_> {
     /// Stops an allocation so that the scheduler replaces it, unless it has been stopped already.
     pub(super) fn give_up(&self, alloc: &mut Allocation, description: &str) {
         if alloc.desired_status == DesiredStatus::Run {
-            self.note_leaving(alloc, Leaving::Lost);
+            let is_done = alloc.has_done_its_work() && self.has_rule(Rule::GivenUpWorkStaysFinished);
+            self.note_leaving(alloc, if is_done { Leaving::Finished } else { Leaving::Lost });
             (alloc.desired_status, alloc.desired_description) = (DesiredStatus::Stop, description.to_owned());
             alloc.modify_time_ns = self.now_ns;
         }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use model::alloc::Leaving;
 use model::job::defaults::ALL_NODE_POOL;
-use model::{Allocation, DesiredStatus, EvalStatus, Job, JobKey, NodeId, Trigger};
+use model::{Allocation, DesiredStatus, EvalStatus, Job, JobKey, JobStatus, NodeId, Trigger};
 use sorting::Inserted;
 
+use crate::Rule;
 use crate::apply::Tx;
 use crate::state::takeover::may_meet_newer_data;
 
@@ -56,8 +57,12 @@ impl Tx<'_> {
                 late_pools.iter().any(|pool| [pool, ALL_NODE_POOL].contains(&job.node_pool.as_str()));
             let waits = match self.whereabouts(&job) {
                 Whereabouts::Known => false,
-                Whereabouts::Unknown => has_late_node,
-                Whereabouts::Moved => has_late_node || takeover.may_lack_nodes,
+                Whereabouts::Unknown if !self.has_rule(Rule::NewServersHoldAllData) => has_late_node,
+                // Its allocations were collected after it had done its work.
+                Whereabouts::Unknown if job.kind.runs_to_completion() && job.status == JobStatus::Dead => {
+                    has_late_node
+                }
+                Whereabouts::Unknown | Whereabouts::Moved => has_late_node || takeover.may_lack_nodes,
             };
             if waits {
                 waiting_jobs.insert(key.clone());

@@ -9,6 +9,7 @@ use model::csi::{Volume, VolumeKey};
 use sorting::Inserted;
 
 use super::plugins::plugin_link;
+use super::users;
 use crate::part::allocations;
 use crate::part::mark::mark;
 use crate::part::table::{Key, Table};
@@ -28,7 +29,9 @@ pub(super) fn table(cx: &Context, is_wanted: impl Fn(&Volume) -> bool) -> Markup
         .column("ID", |one| volume_link(&one.key()))
         .by(|one| Key::Text(&one.id))
         .column("State", |one| mark(state_of(cx, one)))
+        .column("Used by", |one| users::of_csi_volume(cx, &one.key()))
         .column("Plugin", |one| plugin_link(cx, &one.plugin_id))
+        .minor()
         .text("Namespace", |one| &one.namespace)
         .minor()
         .column("Capacity", |one| html! { @if one.capacity > 0 { (bytes(one.capacity)) } })
@@ -93,6 +96,7 @@ pub(crate) fn page(cx: &Context, name: &str) -> Result<Page, Interrupt> {
             "Attached to",
             &html! { @for (node, _) in cx.state.attachments_of(&key) { (node_link(cx, node)) " " } },
         ),
+        ("Used by", &users::of_csi_volume(cx, &key)),
         ("Created", &time(volume.create_time_ns)),
     ]);
     let users = allocations::visible(cx, cx.state.claims_on(&key).map(|(alloc, _)| alloc));

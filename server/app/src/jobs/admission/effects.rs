@@ -20,11 +20,30 @@ const EACH_MAX: usize = 5;
 
 /// What the stored version has in use, and this one lacks.
 pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
-    let key = job.key();
-    let Some(old) = state.job(&key).filter(|old| !job.stop && has_run(state, old)) else { return Vec::new() };
-    if !caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
+    let Some(old) = state.job(&job.key()).filter(|old| !job.stop && has_run(state, old)) else {
+        return Vec::new();
+    };
+    // Many pipelines submit a job that has not changed.
+    if old.task_groups == job.task_groups {
         return Vec::new();
     }
+    let mut found = losses_of(state, old, job);
+    if !caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
+        // Without these, `-strict` would pass for a token that may not read what it takes away.
+        found.dedup_by(|one, next| one.name == next.name);
+        let group = job.task_groups.iter().next().map_or("", |group| group.name.as_str());
+        let brief = "this version takes away something that the running one has in use; read-job shows what";
+        found = found
+            .iter()
+            .filter_map(|one| Effect::named(&one.name))
+            .map(|effect| effect.mistake(group, brief))
+            .collect();
+    }
+    found
+}
+
+fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
+    let key = job.key();
     let (before, after, mut found) = (Footprint::of(old), Footprint::of(job), Vec::new());
     for (words, used) in &before.data {
         found.extend(
@@ -45,6 +64,9 @@ pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> 
     {
         let why = format!("the running version serves the host {host:?}, and this one does not");
         found.push(Effect::DropsHost.mistake(group, &why));
+    }
+    if !live.is_empty() {
+        found.extend(super::hosts::lost_restrictions(old, job));
     }
     for (name, group) in before
         .services

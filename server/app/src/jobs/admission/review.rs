@@ -42,6 +42,7 @@ impl Jobs<'_> {
         }
         review.mistakes.extend(dropped);
         review.mistakes.extend(super::hosts::lack_of_ingress(&self.app.state(), job));
+        review.mistakes.extend(super::hosts::ignored_tags(&self.app.state(), job));
         review.mistakes
     }
 

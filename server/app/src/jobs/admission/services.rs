@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use acl::Capability;
 use catalog::TRAEFIK_PREFIX;
 use model::job::{AddressMode, CheckKind, Service};
+use model::mesh::GATEWAY_TAKES_NO_CALLS;
 use model::{Job, TaskGroup};
 use sorting::Inserted;
 
@@ -41,12 +42,23 @@ pub(crate) fn may_take_names(app: &App, caller: &Caller, job: &Job) -> Result<()
     Ok(())
 }
 
-/// In the node's network, a gateway would take a port that the scheduler has not given it.
 pub(super) fn faults(job: &Job) -> impl Iterator<Item = String> {
-    job.task_groups
-        .iter()
-        .filter(|group| !group.has_own_network())
-        .flat_map(TaskGroup::listeners_without_port)
+    // In the node's network, a gateway would take a port that the scheduler has not given it.
+    let in_nodes_network = job.task_groups.iter().filter(|group| !group.has_own_network());
+    in_nodes_network.flat_map(TaskGroup::listeners_without_port).chain(calls_of_own_gateways(job))
+}
+
+fn calls_of_own_gateways(job: &Job) -> impl Iterator<Item = String> {
+    let names = |is_gateway: bool| -> BTreeSet<_> {
+        let services = job.mesh_services().filter(|service| service.gateway().is_some() == is_gateway);
+        services.map(|service| service.name.as_str()).inserted()
+    };
+    let (gateways, others) = (names(true), names(false));
+    let calls =
+        job.mesh_services().flat_map(|service| service.destinations().map(move |name| (&service.name, name)));
+    calls.filter(move |(_, name)| gateways.contains(name) && !others.contains(name)).map(|(source, name)| {
+        format!("Service {source} cannot call its upstream {name}: {GATEWAY_TAKES_NO_CALLS}")
+    })
 }
 
 pub(super) fn warnings(job: &Job, uses_consul: bool) -> Vec<String> {

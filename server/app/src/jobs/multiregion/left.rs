@@ -30,7 +30,7 @@ impl Jobs<'_> {
         body: PlanRequest,
     ) -> Result<EncodedPlan, ApiError> {
         let in_regions = body.job.as_ref().filter(|job| !job.was_read_back()).and_then(|job| {
-            let namespace = namespace_or_default(request.namespace().or(job.namespace.as_deref()));
+            let namespace = namespace_or_default(request.namespace());
             Some((job.multiregion.clone()?, JobKey::new(namespace, job.id.as_deref()?)))
         });
         let left = async {

@@ -4,7 +4,7 @@ use std::{fmt, io};
 
 use cloud::aws::{self, Keys, Metadata};
 use config::SnapshotSchedule;
-use raft::SavedSnapshot;
+use snapshot_file::SavedSnapshot;
 
 use super::names::PREFIX;
 use super::{Names, Place};

@@ -5,7 +5,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::{fmt, io};
 
-use raft::SavedSnapshot;
+use snapshot_file::SavedSnapshot;
 
 use super::{Names, Place};
 

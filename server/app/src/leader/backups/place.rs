@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use raft::SavedSnapshot;
+use snapshot_file::SavedSnapshot;
 
 /// A directory or a bucket. It is displayed as its path or URL, and every method blocks.
 pub trait Place: fmt::Display + Send + Sync {

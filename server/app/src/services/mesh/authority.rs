@@ -79,6 +79,7 @@ impl Mesh<'_> {
         }
         let predecessor = self.opened().await.filter(|_| !distrusts);
         let authority = Box::new(Authority {
+            plain_until: None,
             active: Root { id: new.key.public().id(), pem: signed_by(&new)?, trusted: trusted.clone() },
             cross_signed: predecessor
                 .map(|(_, secret)| signed_by(&signer(&secret)))

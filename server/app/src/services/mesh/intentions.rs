@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use acl::{Capability, Right};
-use model::mesh::{ANY, FROM_CONSUL, Intention, is_party};
-use state::{Operation, State};
+use model::mesh::{ANY, FROM_CONSUL, Intention, Party, is_party};
+use state::{Operation, Rule, State};
 
 use super::leaving_consul::is_stand_in;
 use crate::Mesh;
@@ -42,11 +42,16 @@ impl Mesh<'_> {
         for old in &change.remove {
             may_write(request, &old.destination.namespace)?;
         }
+        // Only an operator can hold a name in advance.
+        let is_team = !request.caller.rights.is_management() && state.has_rule(Rule::MeshNamesFollowTheirUse);
+        let awaits = |party: &Party, is_free: bool| is_team && is_free && !party.namespace.is_empty();
         let destination = change.put.first().map(|new| namespace_of(&state, request, &new.destination.name));
         for new in &mut change.put {
             check(new)?;
             destination.unwrap_or_default().clone_into(&mut new.destination.namespace);
             may_write(request, &new.destination.namespace)?;
+            new.destination.is_awaited =
+                awaits(&new.destination, state.mesh_owner(&new.destination.name).is_none());
         }
         super::limits::check(&state, &change, request.caller.rights.is_management())?;
         let names = |one: &Intention| (one.source.name.clone(), one.destination.name.clone());
@@ -54,6 +59,8 @@ impl Mesh<'_> {
         let mut seen = BTreeSet::new();
         for new in &mut put {
             new.source.namespace = self.source_owner(&state, request, new)?.to_owned();
+            let is_free = state.mesh_owner(&new.source.name).is_none() || hands_over(&state, new);
+            new.source.is_awaited = awaits(&new.source, is_free);
             super::joining_consul::carry_mark(&state, new);
             let pair = names(new);
             let exists = state.intention(&pair.0, &pair.1).is_some_and(|old| !is_stand_in(old));
@@ -76,7 +83,7 @@ impl Mesh<'_> {
         self.app.operate(Operation::ChangeIntentions { remove, put }).await.map(drop)
     }
 
-    /// An allow holds a free source's name, or any team could become the allowed caller. Empty for no namespace.
+    /// An allow notes whose service a free source is, or any team could become the allowed caller. Empty for no namespace.
     fn source_owner<'a>(
         self,
         state: &'a State,
@@ -120,14 +127,19 @@ fn hands_over(state: &State, new: &Intention) -> bool {
         })
 }
 
-/// A team that writes the first intention for a free name takes that name, and a management token gives it to the
-/// namespace that it names. Empty for no namespace.
+/// A team means its own service with a free name, and a management token gives the name to the namespace that it names.
+/// Empty for no namespace.
 fn namespace_of<'a>(state: &'a State, request: &'a Request, destination: &str) -> &'a str {
-    let claims =
-        destination != ANY && (request.namespace().is_some() || !request.caller.rights.is_management());
+    let rights = &request.caller.rights;
+    let claims = destination != ANY && (request.namespace().is_some() || !rights.is_management());
     let claimed = Some(namespace_or_default(request.namespace()))
         .filter(|name| claims && state.namespace(name).is_some());
-    state.mesh_owner(destination).or(claimed).unwrap_or_default()
+    let as_before = || {
+        let mut awaiting =
+            state.namespaces_awaiting(destination).filter(|_| claims && request.namespace().is_none());
+        awaiting.find(|namespace| rights.namespace(namespace, &[Capability::WriteIntentions]))
+    };
+    state.mesh_owner(destination).or_else(as_before).or(claimed).unwrap_or_default()
 }
 
 fn may_write(request: &Request, namespace: &str) -> Result<(), ApiError> {

@@ -5,7 +5,7 @@ use authority::{Key, PublicKey, Signer};
 use model::Allocation;
 use model::mesh::{Root, is_name};
 use serde_json::{Value, json};
-use state::State;
+use state::{Rule, State};
 
 use crate::Mesh;
 use crate::requests::error::ApiError;
@@ -24,16 +24,27 @@ pub enum Holder<'a> {
     Named(&'a str),
 }
 
-/// True if the caller may act as the service. `alloc` is the caller's own, if it is a task.
-pub fn may_have(state: &State, rights: &Rights, alloc: Option<&Allocation>, name: &str) -> bool {
+/// The namespace for which the caller may act as the service, if it may. It is empty for an operator and a free name.
+///
+/// `alloc` is the caller's own, if it is a task.
+pub fn acting_namespace<'a>(
+    state: &'a State,
+    rights: &Rights,
+    alloc: Option<&'a Allocation>,
+    name: &str,
+) -> Option<&'a str> {
     let owner = state.mesh_owner(name);
-    let runs_it = |alloc: &Allocation| {
+    let runs_it = |alloc: &&Allocation| {
         owner.is_none_or(|owner| owner == alloc.namespace)
             && alloc.group().is_some_and(|group| group.mesh_services().any(|service| service.name == name))
     };
-    rights.is_management()
-        || alloc.is_some_and(runs_it)
-        || owner.is_some_and(|owner| rights.namespace(owner, &[Capability::MeshCertificate]))
+    let may_certify = |namespace: &&str| rights.namespace(namespace, &[Capability::MeshCertificate]);
+    match (alloc.filter(runs_it), owner) {
+        (Some(alloc), _) => Some(&alloc.namespace),
+        _ if rights.is_management() => Some(owner.unwrap_or_default()),
+        (None, Some(owner)) => Some(owner).filter(may_certify),
+        (None, None) => state.namespaces_awaiting(name).find(may_certify),
+    }
 }
 
 /// When the day began for which a name's leaf is made, in seconds since 1970. Not all leaves are renewed at once.
@@ -68,11 +79,17 @@ impl Mesh<'_> {
         )
     }
 
-    /// Today's leaf. The caller has passed [`may_have`].
+    /// Today's leaf. `namespace` is the caller's [`acting_namespace`].
     ///
     /// # Errors
     /// As [`Mesh::roots`], or the name or the key is invalid.
-    pub async fn leaf(self, name: &str, datacenter: &str, holder: Holder<'_>) -> Result<Value, ApiError> {
+    pub async fn leaf(
+        self,
+        name: &str,
+        namespace: &str,
+        datacenter: &str,
+        holder: Holder<'_>,
+    ) -> Result<Value, ApiError> {
         if !is_name(name) {
             return Err(ApiError::BadRequest(format!("{name:?} is not the name of a service")));
         }
@@ -81,11 +98,15 @@ impl Mesh<'_> {
         let datacenter = api::query::percent_encode(datacenter);
         let uri = format!("spiffe://{}/ns/default/dc/{datacenter}/svc/{name}", signer.trust_domain);
         let valid = start - EARLY..start + LEAF_SECONDS;
+        let is_named = self.app.state().has_rule(Rule::MeshNamesFollowTheirUse)
+            && authority.plain_until.is_none_or(|until| until < start);
+        let sign =
+            |key: &PublicKey| signer.leaf(&uri, if is_named { namespace } else { "" }, key, valid.clone());
         let (leaf, key) = match holder {
-            Holder::WithKey(key) => (signer.leaf(&uri, &PublicKey::from_hex(key)?, valid.clone())?, None),
+            Holder::WithKey(key) => (sign(&PublicKey::from_hex(key)?)?, None),
             Holder::Named(holder) => {
                 let key = signer.key.derive(&format!("{uri} {start} {holder}"));
-                (signer.leaf(&uri, key.public(), valid.clone())?, Some(key.to_pem()))
+                (sign(key.public())?, Some(key.to_pem()))
             }
         };
         Ok(json!({

@@ -36,7 +36,7 @@ fn leaves_with(state: &State, new: &Node) -> bool {
 impl Mesh<'_> {
     /// The deny that stands for Consul's intentions, which the servers cannot read.
     pub(super) fn stand_in(self) -> Intention {
-        let any = Party { name: ANY.to_owned(), namespace: String::new() };
+        let any = Party { name: ANY.to_owned(), ..Party::default() };
         Intention {
             id: self.app.mint.id(),
             source: any.clone(),

@@ -19,7 +19,8 @@ pub(super) fn check(state: &State, change: &Change, is_management: bool) -> Resu
     // A change that adds none always passes, so that an allow can become a deny.
     let count_if_higher = |counts: &dyn Fn(&Intention) -> bool| {
         let added = change.put.len().saturating_sub(change.remove.iter().filter(|old| counts(old)).count());
-        if added == 0 { 0 } else { added + state.intentions().filter(|old| counts(old)).count() }
+        let stored = state.intentions().chain(state.intentions_set_aside());
+        if added == 0 { 0 } else { added + stored.filter(|old| counts(old)).count() }
     };
     let of_namespace = count_if_higher(&|old| old.destination.namespace == destination.namespace);
     let [destination_max, namespace_max, region_max] = match (is_management, of_namespace <= FEW) {
@@ -27,8 +28,15 @@ pub(super) fn check(state: &State, change: &Change, is_management: bool) -> Resu
         (false, true) => [OF_DESTINATION, OF_NAMESPACE, OF_REGION + OF_REGION / 10],
         (false, false) => [OF_DESTINATION, OF_NAMESPACE, OF_REGION],
     };
+    // What was set aside for another team must not use up the room of the name's owner.
+    let of_destination = count_if_higher(&|old| {
+        old.destination.name == destination.name
+            && (!old.destination.is_awaited
+                || destination.is_awaited
+                || old.destination.namespace == destination.namespace)
+    });
     let counts = [
-        ("a destination", count_if_higher(&|old| old.destination.name == destination.name), destination_max),
+        ("a destination", of_destination, destination_max),
         ("a namespace", of_namespace, namespace_max),
         ("the region", count_if_higher(&|_| true), region_max),
     ];

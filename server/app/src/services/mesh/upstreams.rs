@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use acl::Capability;
 use catalog::intentions::{lack_of_instances, verdict};
 use model::Job;
+use model::mesh::GATEWAY_TAKES_NO_CALLS;
 use sorting::Inserted;
 use state::State;
 
@@ -31,6 +32,9 @@ impl Mesh<'_> {
         let (state, own): (_, BTreeSet<_>) = (self.app.state(), job.mesh_names().inserted());
         let reads = |namespace: &str| caller.rights.namespace(namespace, &[Capability::ReadJob]);
         let warnings = self.calls(job).into_iter().filter_map(|(source, destination)| {
+            if !own.contains(destination) && state.is_mesh_gateway(destination) {
+                return Some(sentence(source, destination, GATEWAY_TAKES_NO_CALLS));
+            }
             if own.contains(destination) || state.has_mesh_service(destination) {
                 let why = sentence(source, destination, &denial(&state, source, destination)?);
                 let is_apart = state.mesh_owner(destination).is_some_and(|owner| owner != job.namespace);

@@ -8,7 +8,7 @@ use crate::http::HttpApp;
 use app::requests::caller::{Identity, require};
 use app::requests::error::ApiError;
 use app::requests::message::{Request, Response};
-use app::services::mesh::leaves::{Holder, may_have};
+use app::services::mesh::leaves::{Holder, acting_namespace};
 
 /// The leaf of `name`, or the roots, which every caller may read.
 pub(super) async fn read(
@@ -18,15 +18,16 @@ pub(super) async fn read(
     query: &Query,
 ) -> Result<Response, ApiError> {
     let (caller, deadline) = (&request.caller, Instant::now() + query.wait);
-    let index = loop {
+    let (index, namespace) = loop {
         let state = app.state();
         let alloc =
             if let Identity::Task { alloc, .. } = &caller.identity { state.alloc(*alloc) } else { None };
-        let may = name.is_none_or(|name| may_have(&state, &caller.rights, alloc.map(|alloc| &**alloc), name));
-        require(may, "mesh-certificate in the namespace that has the service")?;
+        let acting = |name| acting_namespace(&state, &caller.rights, alloc.map(|alloc| &**alloc), name);
+        let namespace = name.map_or(Some(""), acting).map(str::to_owned);
+        require(namespace.is_some(), "mesh-certificate in the namespace that has the service")?;
         let (index, seen) = (app.mesh().certificate_index(&state, name.unwrap_or_default()), state.index());
         if index != query.index || Instant::now() >= deadline {
-            break index;
+            break (index, namespace.unwrap_or_default());
         }
         drop(state);
         app.tables.changed(&[Table::Mesh], seen, deadline).await;
@@ -36,7 +37,9 @@ pub(super) async fn read(
         Some(name) => {
             let node = super::local_node(app, request).and_then(|id| app.state().node(id).cloned());
             let datacenter = node.as_ref().map_or("dc1", |node| &node.datacenter);
-            app.mesh().leaf(name, datacenter, Holder::Named(&(caller.name() + caller.accessor_id()))).await?
+            app.mesh()
+                .leaf(name, &namespace, datacenter, Holder::Named(&(caller.name() + caller.accessor_id())))
+                .await?
         }
     };
     Ok(super::respond(request, index, |encoder| encoder.write(&answer)))

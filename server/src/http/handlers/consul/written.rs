@@ -64,7 +64,7 @@ impl<'a> Written<'a> {
             "deny" => false,
             _ => return Err(ApiError::BadRequest("Action must be set to 'allow' or 'deny'".to_owned())),
         };
-        let party = |name| Party { name: bare(name).to_owned(), namespace: String::new() };
+        let party = |name| Party { name: bare(name).to_owned(), ..Party::default() };
         Ok(Intention {
             source: Party { namespace: self.text("SourceOwner").to_owned(), ..party(source) },
             destination: party(destination),

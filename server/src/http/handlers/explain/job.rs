@@ -48,7 +48,22 @@ pub(super) fn explanation(
     let progress = explain::progress(state, job, are_ready, &notices);
     let is_halted_by_notice = halted.is_empty() && matches!(progress, Progress::Halted(_));
     let restart_stopped_by = if is_halted_by_notice { restart_stopped_by(state, job) } else { Vec::new() };
-    let rest = JobExplanation { waits, restart_stopped_by, ..without_groups(state, job, notices, progress) };
+    let kept_by_drain = explain::kept_by_drain(state, job).map(|alloc| alloc.id.text()).collect();
+    let running = state
+        .allocs_of_job(&job.key())
+        .filter(|alloc| !alloc.terminal() && alloc.client_status == model::ClientStatus::Running);
+    let not_serving = running
+        .filter(|alloc| !scheduler::stops::serves(state, alloc))
+        .map(|alloc| alloc.id.text())
+        .collect();
+    let rest = JobExplanation {
+        waits,
+        host_troubles: app.ingress().troubles_of(state, job),
+        kept_by_drain,
+        not_serving,
+        restart_stopped_by,
+        ..without_groups(state, job, notices, progress)
+    };
     let mut allocs = by_group(state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()));
     let lists = job.task_groups.iter().map(|group| {
         (NO_PLACEMENTS, placements(state, allocs.remove(group.name.as_str()).unwrap_or_default()))
@@ -72,8 +87,15 @@ fn summarized(
     let port = explain::port_holder(state, job, &group);
     let mut shown = GroupExplanation { failures, ..of_group(group) };
     // Free capacity is no explanation for a group that waits.
-    let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
-    let hold = if is_held { "The group has to wait." } else { halted };
+    let is_held = |alloc: &model::Allocation| alloc.is_held() && alloc.task_group == shown.name;
+    let hold = match () {
+        () if !halted.is_empty() => halted,
+        () if job.group(&shown.name).is_some_and(|group| job.holds(group)) => "The group has to wait.",
+        () if shown.alive < shown.wanted && state.allocs_of_job(&job.key()).any(|alloc| is_held(alloc)) => {
+            "An operator holds one of its members stopped."
+        }
+        () => "",
+    };
     shown.summary = shown.summarize(hold);
     if let Some(volumes) = volumes
         && shown.blames_rule(hold)

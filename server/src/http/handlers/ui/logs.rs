@@ -16,6 +16,8 @@ use super::visit::Visit;
 
 /// How often the page's streams are listed again, to follow tasks that have started since.
 const REFRESH: Duration = Duration::from_secs(1);
+/// The time until the next request for a stream that has found no room.
+const BUSY_PAUSE: Duration = Duration::from_secs(3);
 /// A stream is read at most at a byte per this time, 1 MB/s, because a browser queues whatever it is sent.
 const BYTE_TIME: Duration = Duration::from_micros(1);
 
@@ -46,7 +48,13 @@ pub(super) async fn follow(visit: Visit, output: Output) -> Option<()> {
 
 async fn copy(viewer: Viewer, source: LogSource, output: Output) -> Option<()> {
     let LogSource { label, stream, target, .. } = &source;
-    let response = viewer.send(&source.follow()).await;
+    let mut response = viewer.send(&source.follow()).await;
+    while response.status == StatusCode::TOO_MANY_REQUESTS {
+        let reason = viewer::read(response).await.body;
+        send(&output, json!({ "busy": format!("Trying again to read {label} {stream}: {reason}") })).await?;
+        tokio::time::sleep(BUSY_PAUSE).await;
+        response = viewer.send(&source.follow()).await;
+    }
     if response.status != StatusCode::OK {
         let reason = viewer::read(response).await.body;
         return send(&output, json!({ "error": format!("Cannot read {label} {stream}: {reason}") })).await;

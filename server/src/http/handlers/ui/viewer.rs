@@ -12,7 +12,7 @@ use ui::{Answer, Call, Rights, Session};
 use crate::http::HttpApp;
 use crate::http::handlers::client;
 use crate::http::pipeline::entry::Entry;
-use crate::http::pipeline::{destination, router};
+use crate::http::pipeline::{address, destination, router};
 use app::nodes::exec_stream::ExecStream;
 use app::requests::caller::Denial;
 use app::requests::error::ApiError;
@@ -57,9 +57,11 @@ impl Viewer {
 
     /// Passes a call through the audit log, the limits and the router, as if the viewer had sent it.
     pub(super) async fn send(&self, call: &Call) -> Response {
-        let request = self.request_for(call);
-        let answer =
-            async { self.admit(&request).await?.finish(router::dispatch(&self.app, request).await).await };
+        let answer = async {
+            let mut request = self.request_for(call);
+            address::settle(&mut request)?;
+            self.admit(&request).await?.finish(router::dispatch(&self.app, request).await).await
+        };
         answer.await.unwrap_or_else(ApiError::into_response)
     }
 

@@ -68,6 +68,8 @@ impl Visit {
                         backup_warnings: &backup_warnings,
                         server_warnings: &server_warnings,
                         autoscaler_status: &|job| app.jobs().autoscaler_status(&state, job),
+                        host_conditions: &|| app.ingress().host_conditions(&state),
+                        host_troubles: &|job| app.ingress().troubles_of(&state, job),
                         release_of: &|id| release_of(app, id),
                         log_refusal: &|missing| log_refusal(&self.viewer.request.path, missing),
                         regions: &regions,

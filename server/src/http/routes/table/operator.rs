@@ -2,6 +2,7 @@
 
 use api::agent::{RaftConfiguration, Transferred};
 use api::keyring::{Jwks, OpenIdConfiguration, RootKey, Rotated};
+use api::notifications::{NotificationTest, Notifications, NotificationsRequest};
 use api::openapi::Content::{Bytes, Json};
 use api::openapi::{no_query, query};
 use api::operator::{Autopilot, AutopilotHealth, SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
@@ -13,7 +14,7 @@ use model::openapi_schema::Described;
 
 use super::rows;
 use crate::http::handlers::{
-    explain, keyring, operator, operator_config, rebalance, snapshot, system, unsupported,
+    explain, keyring, notifications, operator, operator_config, rebalance, snapshot, system, unsupported,
 };
 use crate::http::routes::{Access, Row, Verb};
 
@@ -66,22 +67,62 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query();
     /// List what needs attention
     ///
-    /// Lists the servers, nodes, volumes and jobs that do not do their work or wait for an operator, as far as the token
+    /// Lists the servers, nodes, volumes, jobs and hosts that do not do their work or wait for an operator, as far as the token
     /// may read them. Without `namespace`, it covers all namespaces. Nomad does not have this endpoint.
     ///
-    /// Rights: A job needs `read-job`, a volume `csi-read-volume`, a node `node:read`, and the rest `operator:read`.
+    /// Rights: A job or a host needs `read-job`, a volume `csi-read-volume`, a node `node:read`, and the rest `operator:read`.
     ///
     /// - 400: The namespace does not exist.
     Get "/v1/operator/attention" Write [InHandler] => explain::attention(),
         query("namespace").answers(&[Json(api::attention::AttentionList::schema)]);
     /// Acknowledge a job's past failure
     ///
-    /// A failed run or deployment, a skipped launch or a disk that was not migrated then needs no attention until it
-    /// happens again. Nomad does not have this endpoint.
+    /// A failed run or deployment, a skipped launch, a disk that was not migrated, a kill for memory or a dropped host
+    /// then needs no attention until it happens again. Nomad does not have this endpoint.
     ///
     /// - 404: The job is unknown.
     Put "/v1/operator/attention/acknowledge/*job" Write [Namespace(&[SubmitJob])] => explain::acknowledge(job),
         query("namespace").answers(&[Json(api::attention::Acknowledged::schema)]);
+    /// Let a job's stops go on without some members
+    ///
+    /// For an hour, or until the job gets a new version, its update, drains and rolling restarts no longer wait for the
+    /// members that they wait for now. Nomad does not have this endpoint.
+    ///
+    /// - 404: The job is unknown.
+    Put "/v1/operator/attention/proceed/*job" Write [Namespace(&[SubmitJob])] => explain::proceed(job),
+        query("namespace").answers(&[Json(api::attention::Proceeding::schema)]);
+    /// List the hosts of the ingress
+    ///
+    /// Each host has its routes, its certificate, its order, and what each proxy answers. Without `namespace`, the list
+    /// covers all namespaces. Nomad does not have this endpoint.
+    ///
+    /// Rights: A host needs `read-job` in its namespace.
+    Get "/v1/ingress/hosts" Write [InHandler] => explain::hosts(),
+        query("namespace").answers(&[Json(Vec::<api::ingress::status::IngressHost>::schema)]);
+    /// Read the settings for notifications
+    ///
+    /// The answer says which receivers have a URL, and shows none. Nomad does not have this endpoint.
+    Get "/v1/operator/notifications" Write [OPERATOR_READ] => notifications::read(),
+        no_query().answers(&[Json(Notifications::schema)]);
+    /// Change the cluster's settings for notifications
+    ///
+    /// They replace the block `server.notifications` of every server. Nomad does not have this endpoint.
+    ///
+    /// - 400: A field is invalid, or no URL would be left.
+    Put "/v1/operator/notifications" Write [Management] => notifications::change(),
+        no_query().takes(NotificationsRequest::schema).answers(&[Json(Notifications::schema)]);
+    /// Remove the cluster's settings for notifications
+    ///
+    /// The leader's block `server.notifications` then counts again. Nomad does not have this endpoint.
+    Delete "/v1/operator/notifications" Write [Management] => notifications::remove(),
+        no_query().answers(&[Json(Notifications::schema)]);
+    /// Send a test to each receiver of notifications
+    ///
+    /// The leader sends it. The status is 200 also when a receiver fails. Nomad does not have this endpoint.
+    ///
+    /// - 400: There are no settings.
+    Put "/v1/operator/notifications/test" Write [OPERATOR_WRITE] => notifications::test(),
+        no_query().answers(&[Json(Vec::<NotificationTest>::schema)]);
     /// Simulate a change
     ///
     /// Says what would move and what would find no node if a node were drained, lost or added, or a job registered.

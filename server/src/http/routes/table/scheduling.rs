@@ -38,6 +38,23 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 404: The allocation is unknown.
     Put "/v1/allocation/:alloc/stop" Write [Alloc(&[AllocLifecycle])] => allocations::stop(alloc),
         query("namespace no_shutdown_delay reschedule").answers(&[Json(AllocStopResponse::schema)]);
+    /// Hold an allocation stopped
+    ///
+    /// The allocation of a service stops, and gets no replacement until it is released. Nomad does not have this
+    /// endpoint.
+    ///
+    /// - 400: The allocation has a replacement, is a canary, or belongs to no running service.
+    /// - 404: The allocation is unknown.
+    Put "/v1/allocation/:alloc/hold" Write [Alloc(&[AllocLifecycle])] => allocations::hold(alloc),
+        query("namespace").answers(&[Json(AllocStopResponse::schema)]);
+    /// Release an allocation that is held
+    ///
+    /// The scheduler places its replacement, on the same node if it can. Nomad does not have this endpoint.
+    ///
+    /// - 400: The allocation is not held.
+    /// - 404: The allocation is unknown.
+    Put "/v1/allocation/:alloc/release" Write [Alloc(&[AllocLifecycle])] => allocations::release(alloc),
+        query("namespace").answers(&[Json(AllocStopResponse::schema)]);
     /// List an allocation's service registrations
     ///
     /// - 404: The allocation is unknown.

@@ -1,16 +1,17 @@
 //! Waits until a restarted allocation serves again, so that the next batch does not take the last instance away.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use api::allocations::Allocation;
 use api::client::CheckStatus;
+use api::explain::JobExplanation;
 use model::job::{HealthCheck, OnUpdate};
 use sorting::{Inserted, SliceOrder};
 
 use super::PAUSE;
 use crate::command::shared::alloc_target::fetch_alloc;
-use crate::console::Failure;
+use crate::console::{Console, Failure};
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output;
 use crate::view::alloc::group;
@@ -58,6 +59,33 @@ pub(super) async fn put_unhealthy_first(
         .iter()
         .filter_map(|alloc| Some((alloc.id.clone(), scores.get(&alloc.id)?.total - fewest(alloc))))
         .inserted()
+}
+
+/// Moves those to the front of their group that do not serve, as the servers do for every stop. The order so far
+/// still decides among equals, and on servers that do not say it.
+pub(super) async fn put_idle_first(
+    client: &ApiClient,
+    console: Console,
+    job: &str,
+    allocs: &mut [Allocation],
+) {
+    let path = format!("/v1/job/{}/explain", path_segment(job));
+    let Ok((explained, _)) = client.patient(false).get_typed::<JobExplanation>(&path, &[]).await else {
+        return;
+    };
+    let is_protected = |name: &String| {
+        allocs.iter().any(|alloc| {
+            alloc.task_group == *name && group(alloc).is_some_and(|own| own.protected == Some(true))
+        })
+    };
+    for short in explained.groups.iter().filter(|own| own.alive < own.wanted && is_protected(&own.name)) {
+        console.error(format!(
+            "Warning: Group {:?} is protected and has only {} of its {} members. This command does not wait for the others.",
+            short.name, short.alive, short.wanted
+        ));
+    }
+    let idle: BTreeSet<_> = explained.not_serving.into_iter().inserted();
+    allocs.order_by_key(|alloc| (alloc.task_group.clone(), !idle.contains(&alloc.id)));
 }
 
 /// How many checks an allocation has, and how many of them it does not pass.

@@ -1,7 +1,7 @@
 //! Names the jobs that a drain would stop, has stopped or has to leave, and for which no other node has a place, and
 //! the data that it leaves behind.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use api::allocations::Allocation;
@@ -43,7 +43,7 @@ pub(crate) async fn foretell(
     let stopped: BTreeSet<_> = stopped.map(|one| (&one.namespace, &one.job_id, &one.group)).inserted();
     for Unplaced { namespace, job_id, group, .. } in &outlook.unplaced {
         if stopped.contains(&(namespace, job_id, group)) {
-            let unless = if is_unprotected(job_id) { "" } else { " unless its running version is protected" };
+            let unless = if is_unprotected(job_id) { "" } else { " unless it is protected" };
             console.error(format!(
                 "Warning: No other node can run group {group:?} of job {job_id:?} in namespace {namespace:?}. The drain \
                  stops it{unless}"
@@ -88,11 +88,20 @@ pub(super) struct Stranded<'a> {
     node: &'a str,
     looked: Instant,
     told: BTreeSet<Group>,
+    /// When [`Stranded::only_protected_left`] looks next. `None` once it has found that.
+    next_look: Option<Instant>,
 }
 
 impl<'a> Stranded<'a> {
     pub(super) fn new(client: &'a ApiClient, console: Console, node: &'a str) -> Self {
-        Stranded { client, console, node, looked: Instant::now(), told: BTreeSet::new() }
+        Stranded {
+            client,
+            console,
+            node,
+            looked: Instant::now(),
+            told: BTreeSet::new(),
+            next_look: Some(Instant::now()),
+        }
     }
 
     /// Names each group once while the drain goes on, because it may wait for that group until its deadline.
@@ -102,6 +111,36 @@ impl<'a> Stranded<'a> {
             let _ = self.tell().await;
             self.looked = Instant::now();
         }
+    }
+
+    /// The names of the protected allocations, once, when the drain waits for nothing else and their groups can do without
+    /// them. It looks more often if the caller `is_waiting` for that.
+    pub(super) async fn only_protected_left(&mut self, is_waiting: bool) -> Option<String> {
+        self.next_look.filter(|at| *at <= Instant::now())?;
+        let names = self.protected_left().await.ok().flatten();
+        let pause = if is_waiting { LOOK_EVERY / 5 } else { LOOK_EVERY };
+        self.next_look = names.is_none().then(|| Instant::now() + pause);
+        names
+    }
+
+    async fn protected_left(&self) -> Result<Option<String>, HttpError> {
+        let path = format!("/v1/node/{}/allocations", self.node);
+        let (mut left, _) = self.client.get_typed::<Vec<Allocation>>(&path, &[]).await?;
+        left.retain(|alloc| {
+            !alloc.client_status.known().is_some_and(model::ClientStatus::terminal)
+                && alloc.job.as_ref().is_none_or(|job| job.kind.as_deref() != Some("system"))
+        });
+        let mut names = Vec::new();
+        for alloc in &left {
+            let path = format!("/v1/job/{}/explain", path_segment(&alloc.job_id));
+            let job: JobExplanation =
+                self.client.get_typed(&path, &[("namespace", &alloc.namespace)]).await?.0;
+            if !job.kept_by_drain.contains(&alloc.id) {
+                return Ok(None);
+            }
+            names.push(alloc.name.as_str());
+        }
+        Ok((!names.is_empty()).then(|| names.join(", ")))
     }
 
     /// Names all groups that are still short.
@@ -133,11 +172,15 @@ impl<'a> Stranded<'a> {
                 ));
             }
         }
-        let left = allocs.into_iter().filter(|alloc| lacks_a_successor(alloc) || is_protected(alloc));
-        let groups = left.map(|alloc| (alloc.namespace, alloc.job_id, alloc.task_group));
-        let groups: BTreeSet<Group> = groups.filter(|group| !self.told.contains(group)).inserted();
-        for group in groups {
-            if let Some(warning) = self.warning(&group).await? {
+        // Each group with whether the drain has stopped it. The others matter only if the drain waits for them.
+        let mut groups = BTreeMap::<Group, bool>::new();
+        for alloc in allocs.iter().filter(|alloc| lacks_a_successor(alloc) || is_running_service(alloc)) {
+            let group = (alloc.namespace.clone(), alloc.job_id.clone(), alloc.task_group.clone());
+            *groups.entry(group).or_default() |= lacks_a_successor(alloc);
+        }
+        groups.retain(|group, _| !self.told.contains(group));
+        for (group, is_stopped) in groups {
+            if let Some(warning) = self.warning(&group, &allocs[0].node_name, is_stopped).await? {
                 self.console.error(warning);
                 self.told.insert(group);
             }
@@ -145,22 +188,30 @@ impl<'a> Stranded<'a> {
         Ok(())
     }
 
-    /// `None` if the group has all that it wants.
-    async fn warning(&self, (namespace, id, name): &Group) -> Result<Option<String>, HttpError> {
+    /// `None` if the drain of `node` does not wait for the group, and has left it all that it wants.
+    async fn warning(
+        &self,
+        (namespace, id, name): &Group,
+        node: &str,
+        is_stopped: bool,
+    ) -> Result<Option<String>, HttpError> {
         let path = format!("/v1/job/{}/explain", path_segment(id));
         let job: JobExplanation = match self.client.get_typed(&path, &[("namespace", namespace)]).await {
             Err(error) if error.is_not_found() => return Ok(None),
             answer => answer?.0,
         };
-        if let Some(notice) = job
-            .notices
-            .iter()
-            .find(|notice| notice.kind == "drain" && notice.outlook == api::explain::Outlook::Attention)
-        {
+        let about_node = [format!("The drain of {node} "), format!(" runs on {node} until ")];
+        let waits = job.notices.iter().find(|notice| {
+            notice.outlook == api::explain::Outlook::Attention
+                && about_node.iter().any(|words| notice.text.contains(words))
+        });
+        if let Some(notice) = waits {
             return Ok(Some(format!("Warning: {}", visible(&notice.text))));
         }
-        let short =
-            job.groups.iter().find(|group| group.name == *name && group.alive + group.done < group.wanted);
+        let short = job
+            .groups
+            .iter()
+            .find(|group| is_stopped && group.name == *name && group.alive + group.done < group.wanted);
         Ok(short.map(|group| {
             let why = visible(&group.summary);
             format!(
@@ -168,6 +219,12 @@ impl<'a> Stranded<'a> {
             )
         }))
     }
+}
+
+fn is_running_service(alloc: &Allocation) -> bool {
+    alloc.desired_status == model::DesiredStatus::Run
+        && alloc.client_status == model::ClientStatus::Running
+        && alloc.job.as_ref().is_some_and(|job| job.kind.as_deref() == Some("service"))
 }
 
 /// One plan stops an allocation and places its successor, so this does not hold for a moment in a move that goes well.

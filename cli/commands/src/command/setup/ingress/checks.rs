@@ -77,6 +77,12 @@ pub(super) async fn cluster(
         return Err(IngressError::ForeignJob(text(&job["ID"]).to_owned()));
     }
     let nodes = ready_nodes(client, &settings.node_pool).await?;
+    // The new job would take the proxy from such a node.
+    let old = nodes.iter().filter(|node| !is_new_enough(&node["Attributes"]["drover.feature_level"]));
+    let old = Vec::from_iter(old.map(|node| text(&node["Name"]).to_owned()));
+    if is_set_up && !old.is_empty() {
+        return Err(IngressError::OldNodes(old));
+    }
     are_fit(&nodes, settings, console)?;
     match reach_each_other(&nodes) {
         // An ingress that runs must still get its updates.
@@ -95,7 +101,7 @@ async fn ready_nodes(client: &ApiClient, pool: &str) -> Result<Vec<Value>, Ingre
     Ok(nodes)
 }
 
-/// Each proxy has to reach the tasks and the ACME client on the other machines.
+/// Each proxy has to reach the tasks on the other machines.
 fn reach_each_other(nodes: &[Value]) -> Result<(), IngressError> {
     let keeps_tasks_local = |node: &&Value| {
         let first = addresses(node).find(|(_, address)| address["Alias"] == DEFAULT_HOST_NETWORK);
@@ -125,7 +131,7 @@ fn lacks(node: &Value, Settings { driver, host_network, .. }: &Settings) -> Vec<
     let has_no_bridge =
         text(&node["Attributes"][IPV4_ONLY_ATTRIBUTE]).split(',').any(|mode| mode == DOCKER_NETWORK);
     let needs = [
-        (is_new_enough(&node["Attributes"]["drover.feature_level"]), "Drover 0.5.0 or later.".to_owned()),
+        (is_new_enough(&node["Attributes"]["drover.feature_level"]), "Drover 0.6.0 or later.".to_owned()),
         (
             node["Drivers"][driver]["Healthy"] == true,
             format!("a working driver {driver}. Enable it, or choose the other with -driver."),
@@ -152,7 +158,7 @@ fn addresses(node: &Value) -> impl Iterator<Item = (&str, &Value)> {
 }
 
 fn is_new_enough(level: &Value) -> bool {
-    serde_json::from_str::<FeatureLevel>(text(level)).is_ok_and(|level| level >= FeatureLevel::RELEASE_0_5)
+    serde_json::from_str::<FeatureLevel>(text(level)).is_ok_and(|level| level >= FeatureLevel::RELEASE_0_6)
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -1,4 +1,4 @@
-# Traefik on each node. It has no token: the agent renders its routes and certificates.
+# Traefik on each node. It has no token: the agent renders its routes, orders its certificates and watches it.
 job "ingress-proxy" {
   namespace = "ingress"
   node_pool = "@node_pool@"
@@ -7,7 +7,7 @@ job "ingress-proxy" {
   constraint {
     attribute = "${attr.drover.feature_level}"
     operator  = ">="
-    value     = "7"
+    value     = "8"
   }
 
   group "proxy" {
@@ -42,9 +42,12 @@ job "ingress-proxy" {
         static       = 443
         to           = 8443 # if docker
       }
+      # The agent and Traefik use these two on the loopback of Traefik's network.
+      port "challenge" {}
+      port "metrics" {}
     }
 
-    # The path is one of the routes, so the check also shows that Traefik has accepted them.
+    # Traefik loads its files together, so the check also shows that it has accepted the routes.
     service {
       name     = "ingress-proxy"
       provider = "nomad"
@@ -75,6 +78,9 @@ job "ingress-proxy" {
           "--entrypoints.https.address=:8443", # if docker
           "--entrypoints.http.address=${NOMAD_ADDR_http}", # if exec
           "--entrypoints.https.address=${NOMAD_ADDR_https}", # if exec
+          "--entrypoints.https.asdefault=true",
+          "--entrypoints.https6.asdefault=true", # if exec-ipv6
+          "--entrypoints.metrics.address=127.0.0.1:${NOMAD_PORT_metrics}",
           "--entrypoints.https.forwardedheaders.trustedips=@trusted@", # if trusted
           # With Traefik's defaults of 1 MiB and 250, a few connections can use up the proxy's memory.
           "--entrypoints.http.http.maxheaderbytes=65536",
@@ -91,6 +97,12 @@ job "ingress-proxy" {
           "--entrypoints.https6.http2.maxconcurrentstreams=100", # if exec-ipv6
           "--entrypoints.https6.transport.respondingtimeouts.readtimeout=30m", # if exec-ipv6
           "--entrypoints.https6.forwardedheaders.trustedips=@trusted@", # if exec-ipv6 trusted
+          "--metrics.prometheus.entrypoint=metrics",
+          "--metrics.prometheus.addrouterslabels=true",
+          "--metrics.prometheus.addentrypointslabels=false",
+          "--metrics.prometheus.addserviceslabels=false",
+          "--metrics.prometheus.buckets=1",
+          "--accesslog.format=json", # if access-log
           "--ping.manualrouting=true",
           "--providers.file.directory=${NOMAD_SECRETS_DIR}/traefik",
           "--providers.providersthrottleduration=200ms",
@@ -98,10 +110,13 @@ job "ingress-proxy" {
         ]
       }
 
+      # Near this, Go collects its garbage sooner instead of growing past the limit.
+      env { GOMEMLIMIT = "@soft_memory@MiB" }
+
       resources {
         cpu     = 100
-        memory  = 256
-        secrets = 16
+        memory  = @memory@
+        secrets = 32
       }
 
       # An entry point has one address. On a node without IPv6, the second pair idles on loopback. # if exec-ipv6
@@ -115,13 +130,34 @@ HTTPS_IPV6={{ if $ip }}[{{ $ip }}]:443{{ else }}127.0.0.1:0{{ end }} # if exec-i
 END # if exec-ipv6
       } # if exec-ipv6
  # if exec-ipv6
-      # The keys stand in the watched file itself, so that a renewal changes it.
+      template {
+        destination = "secrets/traefik/own.yml"
+        change_mode = "noop"
+        data        = <<END
+http:
+  middlewares:
+    redirect: {redirectScheme: {scheme: https}}
+  routers:
+    redirect: {entryPoints: [@plain@], rule: "PathPrefix(`/`)", middlewares: [redirect], service: noop@at@internal}
+    health: {entryPoints: [@plain@], rule: "Path(`/.well-known/ingress-health`)", service: ping@at@internal}
+    acme: {entryPoints: [@plain@], rule: "PathPrefix(`/.well-known/acme-challenge/`)", service: acme}
+    # A CDN may pass a challenge on over HTTPS.
+    acme-tls: {rule: "PathPrefix(`/.well-known/acme-challenge/`)", priority: 1000, service: acme, tls: {}}
+  services:
+    acme: {loadBalancer: {servers: [{url: "http://127.0.0.1:{{ env "NOMAD_PORT_challenge" }}"}]}}
+END
+      }
+
       template {
         destination = "secrets/traefik/routes.yml"
         change_mode = "noop"
-        data        = <<END
-@routes.tpl@
-END
+        data        = "{{ ingressFile `routes` }}"
+      }
+
+      template {
+        destination = "secrets/traefik/certificates.yml"
+        change_mode = "noop"
+        data        = "{{ ingressFile `certificates` }}"
       }
     }
   }

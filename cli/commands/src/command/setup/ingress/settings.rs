@@ -5,63 +5,80 @@ use super::SetupIngress;
 use super::error::IngressError;
 use crate::command::shared::spec;
 use api::default_images;
-use api::ingress::AllowList;
+use api::ingress::{AllowList, is_range};
+use model::ingress::{self, DEFAULT_HOST_LIMIT, ROUTES_MAX};
 use model::node::addresses::PUBLIC_HOST_NETWORK;
-use std::net::IpAddr;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
-/// The list is the argument of a template's query, which has at most 4 KiB.
+/// A proxy of release 0.5.0 has the list in a template's query, which has at most 4 KiB.
 const ALLOW_BYTES_MAX: usize = 4000;
+const DEFAULT_MEMORY_MB: u64 = 256;
+const MEMORY_MB: std::ops::RangeInclusive<u64> = 128..=1 << 20;
 
 pub(super) struct Settings {
-    pub(super) email: String,
+    /// What the servers and the nodes read from a variable.
+    pub(super) stored: ingress::Settings,
     /// The text of `allowed`.
     pub(super) allow: String,
     pub(super) allowed: AllowList,
-    pub(super) directory: String,
-    /// Empty for the public CAs.
-    pub(super) ca_pem: String,
     pub(super) driver: String,
     pub(super) traefik: String,
-    pub(super) lego: String,
     pub(super) node_pool: String,
     pub(super) host_network: String,
     pub(super) listens_on_ipv6: bool,
-    pub(super) trusted_proxies: Vec<String>,
+    pub(super) memory_mb: u64,
+    pub(super) has_access_log: bool,
 }
 
 impl Settings {
     pub(super) fn of(args: &SetupIngress) -> Result<Settings, IngressError> {
         let or = |flag: &Option<String>, default: &str| flag.as_deref().unwrap_or(default).to_owned();
         let driver = or(&args.driver, "docker");
-        let (traefik, lego) = match driver.as_str() {
-            "docker" => (default_images::TRAEFIK, default_images::LEGO),
-            "exec" => ("traefik", "lego"),
+        let traefik = match driver.as_str() {
+            "docker" => default_images::TRAEFIK,
+            "exec" => "traefik",
             _ => return Err(IngressError::Flag { flag: "driver", expected: "docker or exec" }),
         };
         let ca_file = args.acme_ca_file.clone().or_else(|| variable("DROVER_ACME_CA_FILE"));
         let host_network = or(&args.host_network, PUBLIC_HOST_NETWORK);
         let settings = Settings {
-            email: or(&args.email, ""),
+            stored: ingress::Settings {
+                email: or(&args.email, ""),
+                directory: or(&args.acme_directory, &or(&variable("DROVER_ACME_DIRECTORY"), LETS_ENCRYPT)),
+                ca_pem: ca_file.as_deref().map(certificates).transpose()?.unwrap_or_default(),
+                host_limit: args
+                    .host_limit
+                    .as_deref()
+                    .map_or(DEFAULT_HOST_LIMIT, |text| text.parse().unwrap_or(0)),
+                trusted_proxies: args.trusted_proxy.clone(),
+            },
             allow: args.allow.join(" "),
             allowed: args.allow.join(" ").parse()?,
-            directory: or(&args.acme_directory, &or(&variable("DROVER_ACME_DIRECTORY"), LETS_ENCRYPT)),
-            ca_pem: ca_file.as_deref().map(certificates).transpose()?.unwrap_or_default(),
             driver,
             traefik: or(&args.traefik, traefik),
-            lego: or(&args.lego, lego),
             node_pool: or(&args.node_pool, "default"),
             listens_on_ipv6: host_network == PUBLIC_HOST_NETWORK && !args.no_ipv6,
             host_network,
-            trusted_proxies: args.trusted_proxy.clone(),
+            memory_mb: args.memory.as_deref().map_or(DEFAULT_MEMORY_MB, |text| text.parse().unwrap_or(0)),
+            has_access_log: args.access_log,
         };
         settings.check().map(|()| settings)
     }
 
     fn check(&self) -> Result<(), IngressError> {
-        let is_url = url::Url::parse(&self.directory).is_ok_and(|url| url.scheme() == "https");
+        let ingress::Settings { directory, email, host_limit, trusted_proxies, .. } = &self.stored;
+        let url = url::Url::parse(directory).ok().filter(|url| url.scheme() == "https");
+        let is_lets_encrypt =
+            url.as_ref().and_then(url::Url::domain).is_some_and(|host| host.ends_with(".letsencrypt.org"));
         let rules = [
-            (is_plain(&self.email) && self.email.contains('@'), "email", "an address for the ACME account"),
+            (is_plain(email) && email.contains('@'), "email", "an address for the ACME account"),
+            (
+                !is_lets_encrypt || !is_example(email),
+                "email",
+                "your own address, because Let's Encrypt refuses the example domains",
+            ),
+            ((1..=ROUTES_MAX).contains(host_limit), "host-limit", "a number from 1 to 2000"),
+            (MEMORY_MB.contains(&self.memory_mb), "memory", "a number of megabytes, at least 128"),
             (
                 !self.allowed.namespaces().is_empty(),
                 "allow",
@@ -72,13 +89,12 @@ impl Settings {
                 "allow",
                 "at most 4000 bytes in all; use patterns such as *.example.com",
             ),
-            (is_plain(&self.directory) && is_url, "acme-directory", "an https URL without a query"),
+            (is_plain(directory) && url.is_some(), "acme-directory", "an https URL without a query"),
             (is_plain(&self.traefik), "traefik", "an image or a path"),
-            (is_plain(&self.lego), "lego", "an image or a path"),
             (is_plain(&self.node_pool) && self.node_pool != "all", "node-pool", "the name of one pool"),
             (is_plain(&self.host_network), "host-network", "the name of a host network"),
             (
-                self.trusted_proxies.iter().all(|range| is_range(range)),
+                trusted_proxies.iter().all(|range| is_range(range)),
                 "trusted-proxy",
                 "a range such as 192.0.2.0/24",
             ),
@@ -103,10 +119,7 @@ fn is_plain(word: &str) -> bool {
         && word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_./:@+%~[]".contains(&byte))
 }
 
-fn is_range(text: &str) -> bool {
-    let (address, bits) = text.split_once('/').unwrap_or((text, "0"));
-    let fits = |address: IpAddr| {
-        bits.parse::<u8>().is_ok_and(|bits| bits <= if address.is_ipv4() { 32 } else { 128 })
-    };
-    address.parse().is_ok_and(fits)
+fn is_example(email: &str) -> bool {
+    let domain = email.rsplit('@').next().unwrap_or_default().to_ascii_lowercase();
+    ["example.com", "example.net", "example.org"].contains(&domain.as_str())
 }
