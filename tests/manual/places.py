@@ -49,7 +49,7 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
     home.mkdir()
     # These pages must not find the machine's Docker. Only `start_engine` listens at this address.
     own = {"HOME": home, "XDG_CONFIG_HOME": home / ".config", "TMPDIR": scratch, "DOCKER_HOST": f"unix://{home}/sock"}
-    own["DOCKER_CONTEXT"] = own["DROVER_CONTEXT"] = ""
+    own |= {"DOCKER_CONTEXT": "", "DROVER_CONTEXT": "", "CHECKOUT": ROOT}
     terminal = Terminal(ISOLATED, home, environment(options) | own, scratch)
     try:
         hide = f"mount -t tmpfs none '{ROOT}'" if options.hide_checkout else ""
@@ -111,7 +111,7 @@ def machines(page: str, options: Namespace, scratch: Path, shape: Shape | None =
         yield None
         return
     # The page has another home, and so another cache.
-    variables = {"CHECKOUT": ROOT, "MACHINES": scratch, "DROVER_DEBIAN_ROOT": root_for(shape) or ""}
+    variables = {"MACHINES": scratch, "DROVER_DEBIAN_ROOT": root_for(shape) or ""}
     make = [sys.executable, "-B", Path(__file__).with_name("make_machines.py"), options.drover, scratch, shape]
     begin = [
         shlex.join(["export", *(f"{name}={value}" for name, value in variables.items())]),
@@ -161,6 +161,15 @@ def with_bridges(page: str, options: Namespace, scratch: Path) -> Place:
 @contextmanager
 def with_dig(page: str, options: Namespace, scratch: Path) -> Place:
     if not require(page, "dig"):
+        yield None
+        return
+    with empty_directory(page, options, scratch) as place:
+        yield place
+
+
+@contextmanager
+def with_traefik(page: str, options: Namespace, scratch: Path) -> Place:
+    if not (require(page, "traefik") and can_start_engine(page)):
         yield None
         return
     with empty_directory(page, options, scratch) as place:

@@ -26,6 +26,7 @@ from places import (
     with_bridges,
     with_dig,
     with_postgres,
+    with_traefik,
 )
 from rig.shape import HELP, Shape
 from rig.wait import attempts
@@ -57,12 +58,13 @@ PAGES = {
     "docs/guides/multiregion.md": empty_directory,
     "docs/operate/policies.md": empty_directory,
     PRODUCTION: machines,
-    "README.md#a-first-job": empty_directory,
-    "README.md": checkout_with_docker,
+    "docs/start/coming-from-docker.md": empty_directory,
+    "docs/start/compose.md": checkout_with_docker,
+    "README.md": empty_directory,
     "docs/guides/autoscaling.md": empty_directory,
     "docs/operate/backups.md": empty_directory,
     "docs/operate/failover.md": checkout_with_docker,
-    "docs/start/compose.md": checkout_with_docker,
+    "docs/start/compose.md#two-regions": checkout_with_docker,
     "docs/start/coming-from-nomad.md": beside_nomad,
     "docs/guides/dependencies.md": empty_directory,
     "docs/guides/batch-jobs.md": empty_directory,
@@ -73,6 +75,8 @@ PAGES = {
     "docs/guides/devices.md": empty_directory,
     "docs/guides/pipeline.md": empty_directory,
     "docs/guides/queues.md": empty_directory,
+    "docs/guides/dispatch-from-a-task.md": empty_directory,
+    "docs/guides/maintenance-page.md": with_traefik,
     "docs/guides/secrets.md": empty_directory,
     "docs/guides/volumes.md": empty_directory,
     "docs/guides/services.md": with_dig,

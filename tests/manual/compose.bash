@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Checks between the blocks of README.md: deploy/chaos leaves alone the cluster that COMPOSE_PROJECT_NAME names.
+# Checks between the blocks of docs/start/compose.md: deploy/chaos leaves alone the cluster that COMPOSE_PROJECT_NAME names.
 
 # The containers with the time of their start, and the volumes.
 users_cluster() {
