@@ -36,9 +36,9 @@ shape! {
         /// The job's namespace. The default is that of the request.
         "Namespace" namespace: String,
     }
-    /// What becomes of the copies of a node.
+    /// What becomes of the clones of a node.
     NodeCopiesRequest {
-        /// The id of a copy that becomes the node. Without one, the servers forget all copies.
+        /// The id of a clone that becomes the node. Without one, the servers forget all clones.
         "Admit" admit: String,
     }
     /// The node that a machine was before it was reinstalled.

@@ -38,11 +38,11 @@ shape! {
     Members {
         /// The servers.
         "Members" members: Vec<Member>,
-        /// The datacenter of the server that answers.
+        /// The datacenter of the server that responds.
         "ServerDC" server_dc: String,
-        /// The name of the server that answers.
+        /// The name of the server that responds.
         "ServerName" server_name: String,
-        /// The region of the server that answers.
+        /// The region of the server that responds.
         "ServerRegion" server_region: String,
     }
     /// A server. Drover's servers do not gossip, so the versions of that protocol are constants.
@@ -65,7 +65,7 @@ shape! {
         "ProtocolMax" protocol_max: u8,
         /// A constant, for Nomad's clients.
         "ProtocolMin" protocol_min: u8,
-        /// Whether it answers, such as `alive` or `failed`.
+        /// Whether it responds, such as `alive` or `failed`.
         "Status" status: String,
         /// Facts about it, such as its id, datacenter and version.
         "Tags" tags: BTreeMap<String, String>,

@@ -102,7 +102,7 @@ shape! {
         /// When the verdict was given, in RFC 3339.
         "Timestamp" timestamp: String,
     }
-    /// One copy of a task group on one node. Empty fields are omitted.
+    /// One instance of a task group on one node. Empty fields are omitted.
     Allocation {
         /// The index at which the servers last changed what the node should do.
         "AllocModifyIndex" alloc_modify_index: u64 = empty,
@@ -148,7 +148,7 @@ shape! {
         "NextAllocation" next_allocation: String = empty,
         "NodeID" node_id: String = empty,
         "NodeName" node_name: String = empty,
-        /// The allocations that were evicted to make room for this one.
+        /// The allocations that were evicted to free capacity for this one.
         "PreemptedAllocations" preempted_allocations: Option<Vec<String>> = empty,
         /// The allocation for which this one was evicted, if any.
         "PreemptedByAllocation" preempted_by_allocation: String = empty,

@@ -59,7 +59,7 @@ shape! {
     }
     /// A file or directory.
     FileInfo {
-        /// The media type of a file, in the answer of `stat`.
+        /// The media type of a file, in the response of `stat`.
         "ContentType" content_type: String = empty,
         /// The type and permissions, as `ls -l` prints them.
         "FileMode" file_mode: String,
@@ -99,7 +99,7 @@ shape! {
         "Service" service: String,
         /// `pending`, `success` or `failure`.
         "Status" status: String,
-        /// The status of the answer to an `http` check.
+        /// The status of the response to an `http` check.
         "StatusCode" status_code: i64 = empty,
         /// The task that the check belongs to, if any.
         "Task" task: String = empty,

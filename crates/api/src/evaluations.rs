@@ -16,7 +16,7 @@ shape! {
     Evaluation {
         /// Present for Nomad's clients, and always false.
         "AnnotatePlan" annotate_plan: bool,
-        /// The evaluation that waits for room for what this one could not place.
+        /// The evaluation that waits for capacity for what this one could not place.
         "BlockedEval" blocked_eval: String,
         /// For a blocked evaluation, whether each computed class of nodes can run the job.
         "ClassEligibility" class_eligibility: Option<BTreeMap<String, bool>> = empty,
@@ -94,7 +94,7 @@ shape! {
     Metric as "AllocMetric" {
         /// How long the search took, in nanoseconds.
         "AllocationTime" allocation_time: i64,
-        /// The nodes without room, by node class.
+        /// The nodes without capacity, by node class.
         "ClassExhausted" class_exhausted: Option<BTreeMap<String, u64>>,
         /// The nodes that constraints excluded, by node class.
         "ClassFiltered" class_filtered: Option<BTreeMap<String, u64>>,
@@ -112,7 +112,7 @@ shape! {
         "NodesAvailable" nodes_available: BTreeMap<String, u64>,
         /// How many nodes were looked at.
         "NodesEvaluated" nodes_evaluated: u64,
-        /// How many nodes had no room.
+        /// How many nodes had no capacity.
         "NodesExhausted" nodes_exhausted: u64,
         /// How many nodes the constraints excluded.
         "NodesFiltered" nodes_filtered: u64,
@@ -155,7 +155,7 @@ shape! {
         "DesiredTGUpdates" desired_tg_updates: BTreeMap<String, Updates>,
         /// How many more allocations would be evicted, whose jobs the caller may not read. Nomad does not have this.
         "HiddenPreemptions" hidden_preemptions: u64 = empty,
-        /// The allocations that would be evicted to make room.
+        /// The allocations that would be evicted to free capacity.
         "PreemptedAllocs" preempted_allocs: Option<Vec<AllocStub>>,
     }
     /// How many allocations of one group the scheduler means to treat in each way.

@@ -117,7 +117,7 @@ shape! {
         "MissingDrivers" missing_drivers: Vec<String>,
         /// The name of the group.
         "Name" name: String,
-        /// If no node has room, those that lack the least.
+        /// If no node has the capacity, those that lack the least.
         "Nearest" nearest: Vec<Nearest>,
         /// The allocations that have not ended.
         "Placements" placements: Vec<Placement>,
@@ -139,7 +139,7 @@ shape! {
         /// How many nodes it excludes.
         "RuledOut" ruled_out: u64,
     }
-    /// A node that meets the constraints and lacks room.
+    /// A node that meets the constraints and lacks capacity.
     Nearest as "NearestNode" {
         /// What it lacks: `cpu` in MHz, `memory` and `disk` in MiB.
         "Missing" missing: BTreeMap<String, i64>,

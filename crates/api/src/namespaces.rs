@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::shape::shape;
 
 shape! {
-    /// A set of jobs, variables and volumes with names and rights of its own.
+    /// A set of jobs, variables and volumes with names and permissions of its own.
     Namespace {
         /// The drivers and network modes that its jobs may use.
         "Capabilities" capabilities: Option<Capabilities>,

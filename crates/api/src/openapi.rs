@@ -19,7 +19,7 @@ pub use parameters::known_parameters;
 /// Error statuses that any request may get, with a plain-text body.
 const COMMON_ERRORS: &[(u16, &str)] = &[
     (400, "A parameter or the body is malformed, or the request is refused for what it asks."),
-    (403, "The token is unknown or has expired, or it lacks a right."),
+    (403, "The token is unknown or has expired, or it lacks a permission."),
     (404, "The path or the object is unknown."),
     (405, "The path does not take this method."),
     (413, "The body is larger than a limit allows."),

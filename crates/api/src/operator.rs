@@ -67,7 +67,7 @@ shape! {
         /// The leader removes no server if fewer voters than this would remain.
         "MinQuorum" min_quorum: u64,
         "ModifyIndex" modify_index: u64,
-        /// A server that has not answered for this long is dead.
+        /// A server that has not responded for this long is dead.
         "ServerStabilizationTime" server_stabilization_time: GoDuration,
     }
     /// The health of the servers.
@@ -88,7 +88,7 @@ shape! {
         "Address" address: String,
         /// How many of the leader's log entries it lacks.
         "EntriesBehind" entries_behind: u64,
-        /// True if it answers and keeps up with the log.
+        /// True if it responds and keeps up with the log.
         "Healthy" healthy: bool,
         "ID" id: String,
         /// The time since its last contact with the leader.
@@ -104,7 +104,7 @@ shape! {
         "Progress" progress: String,
         /// The usual time for a message from the leader to it and back.
         "RoundTrip" round_trip: GoDuration,
-        /// Whether it answers, such as `alive` or `failed`.
+        /// Whether it responds, such as `alive` or `failed`.
         "SerfStatus" serf_status: String,
         /// When its health last changed, in RFC 3339.
         "StableSince" stable_since: String,

@@ -9,7 +9,7 @@ use crate::shape::shape;
 shape! {
     /// A job file to turn into JSON.
     ParseRequest as "JobParseRequest" {
-        /// If true, the answer has the defaults filled in.
+        /// If true, the response has the defaults filled in.
         "Canonicalize" canonicalize: bool,
         /// The text of the job file. Required.
         "JobHCL" job_hcl: String,

@@ -12,7 +12,7 @@ use sorting::Inserted;
 shape! {
     /// A job to try out.
     PlanRequest as "JobPlanRequest" {
-        /// If true, the answer says how the job differs from the stored one.
+        /// If true, the response says how the job differs from the stored one.
         "Diff" diff: bool,
         /// If true, even an unchanged job gets a new version that replaces all allocations, and batch work runs
         /// again. Nomad does not have this.
@@ -28,7 +28,7 @@ shape! {
     PlanResponse as "JobPlanResponse" {
         /// How many allocations of each group would be placed, updated and stopped.
         "Annotations" annotations: Option<Annotations>,
-        /// The blocked evaluation that would wait for room, if any.
+        /// The blocked evaluation that would wait for capacity, if any.
         "CreatedEvals" created_evals: Option<Vec<Evaluation>>,
         /// How the job differs from the stored one, if the request asked for that.
         "Diff" diff: Option<JobDiff>,

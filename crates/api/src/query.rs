@@ -36,7 +36,7 @@ pub struct ReadOptions {
     pub index: u64,
     /// Maximum time to block.
     pub wait_ns: i64,
-    /// Answer from this server's own state, however old.
+    /// Respond from this server's own state, however old.
     pub stale: bool,
     /// Namespace, `*` for all.
     pub namespace: Option<String>,

@@ -3,9 +3,9 @@
 use crate::shape::shape;
 
 shape! {
-    /// How this region copies policies, global tokens, namespaces and node pools from the authoritative region.
+    /// How this region replicates policies, global tokens, namespaces and node pools from the authoritative region.
     ReplicationStatus {
-        /// The region that this one copies from. Empty if it copies from none.
+        /// The region that this one replicates from. Empty if it replicates from none.
         "AuthoritativeRegion" authoritative_region: String,
         /// Why nothing is being copied. Empty while all is well.
         "Error" error: String,

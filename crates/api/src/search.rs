@@ -21,7 +21,7 @@ shape! {
         /// The ids, by context.
         "Matches" matches: BTreeMap<String, Option<Vec<String>>>,
         "NextToken" next_token: String,
-        /// For each context, true if there are more matches than the answer has.
+        /// For each context, true if there are more matches than the response has.
         "Truncations" truncations: BTreeMap<String, bool>,
     }
     /// A search for names that contain a text.

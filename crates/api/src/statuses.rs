@@ -5,7 +5,7 @@ use crate::shape::shape;
 shape! {
     /// The jobs whose status is wanted.
     JobStatusesRequest {
-        /// Has no effect: the answer has the jobs that are named.
+        /// Has no effect: the response has the jobs that are named.
         "IncludeChildren" include_children: bool,
         /// The jobs. At least one is required.
         "Jobs" jobs: Option<Vec<JobName>>,

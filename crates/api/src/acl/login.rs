@@ -59,7 +59,7 @@ shape! {
         "DiscoveryCaPem" discovery_ca_pem: List<String>,
         /// How long after its expiry a token is still accepted.
         "ExpirationLeeway" expiration_leeway: OptionalDuration as GoDuration,
-        /// The authority to trust for `JWKSURL`, in PEM.
+        /// The CA to trust for `JWKSURL`, in PEM.
         "JWKSCACert" jwks_ca_cert: String,
         /// The address of the provider's public keys.
         "JWKSURL" jwks_url: String,
@@ -73,7 +73,7 @@ shape! {
         "OIDCClientAssertion" oidc_client_assertion: Option<ClientAssertion>,
         /// Drover's client id at the provider.
         "OIDCClientID" oidc_client_id: String,
-        /// Drover's client secret at the provider. Answers do not show it.
+        /// Drover's client secret at the provider. Responses do not show it.
         "OIDCClientSecret" oidc_client_secret: String,
         /// If true, the servers do not ask the provider for further claims about the user.
         "OIDCDisableUserInfo" oidc_disable_user_info: bool,
@@ -113,12 +113,12 @@ shape! {
         "PemCert" pem_cert: String,
         /// The absolute path of that certificate on every server.
         "PemCertFile" pem_cert_file: String,
-        /// The key in PEM. Answers do not show it.
+        /// The key in PEM. Responses do not show it.
         "PemKey" pem_key: String,
         /// The absolute path of the key on every server.
         "PemKeyFile" pem_key_file: String,
     }
-    /// A rule that gives rights to the logins of an auth method.
+    /// A rule that gives permissions to the logins of an auth method.
     BindingRule {
         /// The name of the auth method.
         "AuthMethod" auth_method: String,

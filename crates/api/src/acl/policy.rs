@@ -6,7 +6,7 @@ use model::wire::List;
 use crate::shape::shape;
 
 shape! {
-    /// A named set of rights.
+    /// A named set of permissions.
     Policy as "AclPolicy" {
         "CreateIndex" create_index: u64,
         "Description" description: String,
@@ -85,7 +85,7 @@ shape! {
         /// Its `path` blocks.
         "Paths" paths: Vec<PathRule>,
     }
-    /// The rights to the variables under a path.
+    /// The permissions for the variables under a path.
     PathRule as "AclPathRule" like LevelRule {
         "Capabilities" capabilities: List<String>,
         /// The path. `*` in it matches any text.

@@ -7,7 +7,7 @@ use crate::time::{GoDuration, OptionalDuration, rfc3339, rfc3339_or_null};
 
 shape! {
     // Nomad sends the secret second, unlike the fields of its other objects, which are sorted.
-    /// A secret that gives its holder rights.
+    /// A secret that gives its holder permissions.
     Token as "AclToken" {
         /// The public id, by which the token is read, changed and deleted.
         "AccessorID" accessor_id: String,
@@ -30,7 +30,7 @@ shape! {
         "Policies" policies: List<String>,
         /// The token's roles.
         "Roles" roles: List<RoleLink>,
-        /// `client` has the rights of its policies and roles, and `management` has all rights.
+        /// `client` has the permissions of its policies and roles, and `management` has all permissions.
         "Type" kind: String,
     }
     /// A token in a list, without its secret.

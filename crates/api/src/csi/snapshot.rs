@@ -23,7 +23,7 @@ shape! {
         "Parameters" parameters: Option<BTreeMap<String, String>>,
         /// The plugin. A request may leave it out.
         "PluginID" plugin_id: String,
-        /// Credentials for the plugin, beside the volume's own. Always null in answers.
+        /// Credentials for the plugin, beside the volume's own. Always null in responses.
         "Secrets" secrets: Option<BTreeMap<String, String>>,
         /// Its size.
         "SizeBytes" size_bytes: i64,

@@ -20,7 +20,7 @@ shape! {
         "AttachmentMode" attachment_mode: String,
         /// Its size in bytes, as the plugin reports it.
         "Capacity" capacity: i64,
-        /// The external id of a volume to copy.
+        /// The external id of a volume to clone.
         "CloneID" clone_id: String,
         /// Passed to the plugin whenever the volume is attached or mounted.
         "Context" context: Option<BTreeMap<String, String>>,
@@ -38,7 +38,7 @@ shape! {
         "ID" id: String,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time: i64,
-        /// How it is mounted. Answers show `[REDACTED]` in place of the flags.
+        /// How it is mounted. Responses show `[REDACTED]` in place of the flags.
         "MountOptions" mount_options: Option<MountOptions>,
         /// The name under which the plugin creates it. The default is the `ID`.
         "Name" name: String,
@@ -69,7 +69,7 @@ shape! {
         "ResourceExhausted" resource_exhausted: Option<String>,
         /// Whether its plugin could attach and mount it now.
         "Schedulable" schedulable: bool,
-        /// Credentials for the plugin. Always null in answers.
+        /// Credentials for the plugin. Always null in responses.
         "Secrets" secrets: Option<BTreeMap<String, String>>,
         /// The snapshot to create it from.
         "SnapshotID" snapshot_id: String,

@@ -15,7 +15,7 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    /// Tasks that run together on one node. Each running copy of a group is an allocation.
+    /// Tasks that run together on one node. Each running instance of a group is an allocation.
     TaskGroup {
         /// Preferences among the nodes, beside those of the job.
         "Affinities" affinities: List<Affinity>,
@@ -58,7 +58,7 @@ shape! {
         "Scaling" scaling: Option<ScalingPolicy>,
         /// Services that each allocation registers while it runs.
         "Services" services: List<Service>,
-        /// How long the node waits between withdrawing the group's services and stopping its tasks.
+        /// How long the node waits between deregistering the group's services and stopping its tasks.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
         /// How to distribute the allocations over the nodes.
         "Spreads" spreads: List<Spread>,

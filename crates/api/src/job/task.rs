@@ -72,7 +72,7 @@ shape! {
         "Secrets" secrets: List<Secret>,
         /// Services that the task registers while it runs.
         "Services" services: List<Service>,
-        /// How long the node waits between withdrawing the task's services and sending the stop signal.
+        /// How long the node waits between deregistering the task's services and sending the stop signal.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
         /// Files that the node renders for the task and keeps current.
         "Templates" templates: List<Template>,

@@ -8,7 +8,7 @@ pub const FREE: &[(&str, &str)] = &[
     ("delete /v1/consul/v1/{path}", "Consul's forms of intentions"),
     ("post /v1/consul/v1/{path}", "Consul's forms of intentions"),
     ("put /v1/consul/v1/{path}", "Consul's forms of intentions"),
-    ("get /v1/consul/v1/{path}", "each path has the answer that Consul documents"),
+    ("get /v1/consul/v1/{path}", "each path has the response that Consul documents"),
     ("NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
     ("AgentSelf.config", "the agent's merged configuration"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),

@@ -34,7 +34,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
         Number,
         "Write only if the object's `ModifyIndex` is this. 0 means that the object must not exist.",
     ),
-    ("check_token", Boolean, "If true, only check that the token has the right, and change nothing."),
+    ("check_token", Boolean, "If true, only check that the token has the permission, and change nothing."),
     ("choose", Text, "`NUMBER|KEY` selects this many instances, and the same ones for the same key."),
     ("command", Text, "The command and its arguments, as a JSON list."),
     ("diff_tag", Text, "Compare each version with the version that has this tag."),
@@ -42,7 +42,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("diffs", Boolean, "If true, include the differences between the versions."),
     ("eval_priority", Number, "The priority of the evaluation, from 1 to 100. The default is the job's."),
     ("filter", Text, "List only the items that match this expression, such as `Status == \"running\"`."),
-    ("follow", Boolean, "If true, keep the answer open and send new data as it comes."),
+    ("follow", Boolean, "If true, keep the response open and send new data as it comes."),
     (
         "force",
         Boolean,
@@ -102,7 +102,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("path", Text, "A path in the allocation's directory."),
     ("origins", Boolean, "If true, say who made each version."),
     ("pending", Boolean, "If true, only count the moves that are under way, and plan none."),
-    ("per_page", Number, "The most items in one answer. Without it, the answer has all."),
+    ("per_page", Number, "The most items in one response. Without it, the response has all."),
     ("plain", Boolean, "If true, send the bytes themselves instead of JSON frames."),
     ("plugin_id", Text, "The id of a CSI plugin."),
     (
@@ -110,7 +110,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
         Text,
         "List only the items whose id begins with this, or whose name does if they have no id. The prefix of a UUID needs an even number of digits.",
     ),
-    ("pretty", Boolean, "Indent the JSON of the answer. Any value but 0 does, also false."),
+    ("pretty", Boolean, "Indent the JSON of the response. Any value but 0 does, also false."),
     ("prune", Boolean, "Accepted for Nomad's clients. The server is removed in any case."),
     (
         "publish_time",
@@ -118,8 +118,8 @@ const QUERY: &[(&str, Kind, &str)] = &[
         "When the new key becomes active, in ns since 1970. Until then it is only published.",
     ),
     ("purge", Boolean, "If true, also delete the job and its versions."),
-    ("report", Boolean, "If true, answer with what has changed, as the dry run does."),
-    ("region", Text, "The region that answers. A request for another region is forwarded."),
+    ("report", Boolean, "If true, respond with what has changed, as the dry run does."),
+    ("region", Text, "The region that responds. A request for another region is forwarded."),
     ("related", Boolean, "If true, include the evaluations before and after this one."),
     (
         "reschedule",
@@ -133,7 +133,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     (
         "stale",
         Boolean,
-        "If true, the server answers from its own state, which may be behind. This works without a leader.",
+        "If true, the server responds from its own state, which may be behind. This works without a leader.",
     ),
     ("status", Text, "Select by status."),
     ("task", Text, "The name of a task."),
