@@ -1,5 +1,7 @@
 //! Writes the reference's tables of job files: keys and types from the parser's tables, meanings from the comments on
-//! the API's fields, and defaults from `defaults.rs`.
+//! the API's fields, and defaults from `defaults.rs`. Each block keeps the example that the page has for it.
+
+use std::collections::BTreeMap;
 
 use jobspec::{BlockOutline, KeyOutline};
 use model::openapi_schema::{Described, Object, SchemaRegistry};
@@ -18,7 +20,8 @@ struct Place<'a> {
     unsupported: bool,
 }
 
-pub(super) fn markdown() -> String {
+/// `examples` has them by heading.
+pub(super) fn markdown(examples: &BTreeMap<&str, &str>) -> String {
     let (job, mut registry) = (jobspec::outline(), SchemaRegistry::default());
     api::job::Job::schema(&mut registry);
     let mut places = Vec::new();
@@ -27,7 +30,7 @@ pub(super) fn markdown() -> String {
     collect(top, &registry, &mut places);
     let mut homes = homes(&places);
     homes.sort_by_key(|home| (home.unsupported, !["job", "group", "group.task"].contains(&&*home.title())));
-    homes.iter().map(|home| home.section(&places, &homes)).collect()
+    homes.iter().map(|home| home.section(&places, &homes, examples.get(&*home.title()).copied())).collect()
 }
 
 fn collect<'a>(place: Place<'a>, registry: &SchemaRegistry, places: &mut Vec<Place<'a>>) {
@@ -81,7 +84,7 @@ impl Place<'_> {
         format!("[`{text}`](#{})", self.title().replace('.', ""))
     }
 
-    fn section(&self, places: &[Place<'_>], homes: &[&Place<'_>]) -> String {
+    fn section(&self, places: &[Place<'_>], homes: &[&Place<'_>], example: Option<&str>) -> String {
         let mut sentences = Vec::new();
         if let Some(object) = self.object.filter(|_| !self.path.is_empty()) {
             sentences.push(self.with_keys(object.about.trim(), homes));
@@ -107,7 +110,8 @@ impl Place<'_> {
         let rows: String = self.block.keys.iter().map(|key| self.row(key, &stored, homes)).collect();
         let head =
             if rows.is_empty() { "" } else { "\n| key | type | default | meaning |\n|---|---|---|---|\n" };
-        format!("\n## {}\n\n{}\n{head}{rows}", self.title(), sentences.join(" "))
+        let example = example.map(|text| format!("\n```hcl\n{text}```\n")).unwrap_or_default();
+        format!("\n## {}\n\n{}\n{example}{head}{rows}", self.title(), sentences.join(" "))
     }
 
     fn label(&self) -> Option<String> {
