@@ -47,6 +47,9 @@ pub struct Machine {
     pub join_index: u64,
     /// The leader removes it once its node has been garbage-collected.
     pub is_ephemeral: bool,
+    /// A restore has brought it from another cluster, so `joined_at` and `join_index` are of another clock and log.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_inherited: bool,
 }
 
 /// The record of a key whose machine was removed. No token admits that key again.

@@ -169,6 +169,8 @@ pub enum Rule {
     /// After a restore to new servers, each group with data that no node runs waits for an operator. Before, only one did
     /// that was known to have left its node.
     NewServersHoldAllData,
+    /// A restore marks the machines that it brings from another cluster. Before, one could pass for its running namesake.
+    InheritedMachinesAreMarked,
 }
 
 impl Rule {
@@ -249,6 +251,7 @@ impl Rule {
             | MeshNamesFollowTheirUse
             | OnlyStartsPin
             | NewServersHoldAllData
+            | InheritedMachinesAreMarked
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

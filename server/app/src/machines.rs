@@ -110,16 +110,10 @@ impl Machines<'_> {
         Ok(self.app.operate(Operation::ChangeMembership { change: Box::new(change) }).await?.index)
     }
 
-    /// Raft's members with their machines. Raft knows a server by its name, which a reinstalled machine takes over.
+    /// Raft's members with their machines.
     fn servers(self, state: &State) -> Vec<(Member, Arc<Machine>)> {
-        let candidates: Vec<_> = state.machines().filter(|machine| machine.role.is_server()).collect();
         let with_machine = |member: Member| {
-            let ip = ip_of(&member.rpc_addr);
-            let named = candidates.iter().filter(|machine| machine.name == member.name);
-            let newest = named.max_by_key(|machine| {
-                (ip.as_ref() == Some(&machine.address), machine.joined_at, machine.join_index)
-            });
-            let machine = Arc::clone(newest?);
+            let machine = Arc::clone(state.server_named(&member.name, ip_of(&member.rpc_addr).as_deref())?);
             Some((member, machine))
         };
         self.app.raft.members().into_iter().filter_map(with_machine).collect()

@@ -54,6 +54,15 @@ impl State {
         self.membership.machines.values()
     }
 
+    /// The machine of raft's member with this name and IP address. Raft knows a server by its name, which a reinstalled
+    /// machine takes over. The servers of a restored backup were members of another raft, and so they come last.
+    pub fn server_named(&self, name: &str, ip: Option<&str>) -> Option<&Arc<Machine>> {
+        let named = self.machines().filter(|machine| machine.role.is_server() && machine.name == name);
+        named.max_by_key(|machine| {
+            (!machine.is_inherited, ip == Some(&machine.address), machine.joined_at, machine.join_index)
+        })
+    }
+
     pub fn removed_key(&self, id: NodeId) -> Option<&RemovedKey> {
         self.membership.removed_keys.get(&id)
     }

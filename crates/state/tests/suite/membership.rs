@@ -1,6 +1,8 @@
 //! Tests that the key of a removed machine stays out, and that the records of such keys are bounded.
 
-use model::machine::{COLLECTED_KEYS_MAX, CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal};
+use model::machine::{
+    COLLECTED_KEYS_MAX, CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal, MachineRole,
+};
 use model::{FeatureLevel, NodeId};
 use state::{Command, Envelope, MachineStanding, MembershipChange, Operation, Outcome, Seed, State};
 use test_cluster::{Cluster, Setup};
@@ -81,6 +83,33 @@ fn a_restore_keeps_the_removals_of_both_sides() {
     for again in [&backup, &own_backup] {
         restore(&mut state, again);
         assert_stays_out(&mut state, 2);
+    }
+}
+
+#[test]
+fn a_server_of_a_backup_does_not_pass_for_its_running_namesake() {
+    let join_as_server = |state: &mut State, number, address: &str| {
+        let secret_hash = "for servers".to_owned();
+        let token = JoinToken {
+            role: MachineRole::Both,
+            secret_hash: secret_hash.clone(),
+            expires_at: i64::MAX,
+            ..JoinToken::default()
+        };
+        apply(state, command(MembershipChange::CreateToken { token }));
+        let machine = Machine { name: "db".to_owned(), address: address.to_owned(), ..machine(number) };
+        apply(state, command(MembershipChange::Join { machine, secret_hash }));
+    };
+    // The former server has joined later by its own log, and the new one may since have taken over its address.
+    for first_address in ["10.0.0.1", "10.0.0.2"] {
+        let mut backup = founded("old", FeatureLevel::KNOWN);
+        join(&mut backup, 9);
+        join_as_server(&mut backup, 2, "10.0.0.1");
+        let mut state = founded("new", FeatureLevel::KNOWN);
+        join_as_server(&mut state, 1, first_address);
+        restore(&mut state, &backup);
+        assert!(state.machine(machine(2).id).is_some());
+        assert_eq!(state.server_named("db", Some("10.0.0.1")).unwrap().id, machine(1).id);
     }
 }
 

@@ -60,10 +60,12 @@ impl Tx<'_> {
             root.forgotten_joins.push(saved_index.saturating_add(1)..self.index);
         }
         ca.hand_over(own.roots.iter().cloned(), self.now_seconds());
+        let is_inherited = self.has_rule(crate::Rule::InheritedMachinesAreMarked);
         let kept = Arc::make_mut(&mut self.state.membership);
         kept.ca = Some(Arc::new(ClusterCa { origin: own.origin.clone(), modify_index: self.index, ..ca }));
         for (id, machine) in saved.machines.iter().filter(|(id, _)| replaced.removed_key(**id).is_none()) {
-            kept.machines.entry(*id).or_insert_with(|| Arc::clone(machine));
+            let inherited = || Arc::new(Machine { is_inherited, ..Machine::clone(machine) });
+            kept.machines.entry(*id).or_insert_with(inherited);
         }
         for (id, key) in saved.removed_keys.iter().filter(|(id, _)| replaced.machine(**id).is_none()) {
             kept.removed_keys.entry(*id).or_insert(*key);
