@@ -57,6 +57,9 @@ impl World {
 
         self.deploy_good_versions();
         self.settle(true)?;
+        if self.release_claims_of_latecomers() {
+            self.settle(true)?;
+        }
         if self.checker.has_moved() && self.rebalance() {
             self.settle(true)?;
             if self.rebalance() {
@@ -141,6 +144,20 @@ impl World {
             self.release_claims(&id);
         }
         self.purge_dead_nodes_after_restore();
+    }
+
+    /// While a good version waits for another job, an older one may fill a gap and bind it to a node that the good one
+    /// excludes. Returns whether there was such a job.
+    fn release_claims_of_latecomers(&mut self) -> bool {
+        let is_bound = |job: &Job| {
+            job.dependencies().next().is_some()
+                && (job.brings_volumes() || job.task_groups.iter().any(is_pinned))
+                && self.state.evals_of_job(&job.key()).any(|eval| eval.status == EvalStatus::Blocked)
+        };
+        let bound = self.state.jobs().filter(|(_, job, _)| is_bound(job));
+        let ids: Vec<_> = bound.map(|(_, job, _)| job.id.clone()).collect();
+        ids.iter().for_each(|id| self.release_claims(id));
+        !ids.is_empty()
     }
 
     /// Waits until no deployment runs by itself any more. Returns whether the cluster has become quiet too.

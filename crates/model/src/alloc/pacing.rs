@@ -128,9 +128,10 @@ impl Allocation {
         self.pacing.as_ref()?.holding
     }
 
-    /// True while an operator keeps its place empty.
+    /// True while an operator keeps its place empty. After a restore, a node can report a hold that has ended, but
+    /// then it also reports the successor.
     pub fn is_held(&self) -> bool {
-        self.holding() == Some(Holding::Held)
+        self.holding() == Some(Holding::Held) && self.next_allocation.is_nil()
     }
 
     /// True if a paced stop has taken it after the state with this index.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::job::{Dependency, Hold};
 use model::namespace::command_flag;
-use model::{Job, JobKey};
+use model::{Job, JobKey, TaskGroup};
 use state::{Readiness, State, Unmet};
 
 use super::Notice;
@@ -156,7 +156,9 @@ fn restore(state: &State, job: &Job) -> Option<Notice> {
 }
 
 pub(super) fn late_nodes(state: &State, job: &Job) -> Option<Notice> {
-    let takeover = state.takeover().filter(|_| state.waits_beyond_restore(job))?;
+    let is_kept_waiting = |group: &TaskGroup| group.count > 0 && state.awaits_late_node(job, group);
+    let waits = state.waits_beyond_restore(job) && job.task_groups.iter().any(is_kept_waiting);
+    let takeover = state.takeover().filter(|_| waits)?;
     let late = takeover.late_nodes.keys().filter_map(|id| state.node(*id)).filter(|node| in_pool(job, node));
     let names: Vec<_> = late.take(TOLD_MAX).map(|node| node.name.as_str()).collect();
     let names =

@@ -81,7 +81,7 @@ pub(super) fn planned_gaps(state: &State, job: &Job) -> Vec<String> {
     {
         return Vec::new();
     }
-    members(state, job).into_iter().filter_map(|alloc| gap(alloc?)).collect()
+    members(state, job, &[Role::Counted]).into_iter().filter_map(|alloc| gap(alloc?)).collect()
 }
 
 /// The job stays listed until the member serves. Its start has the usual time, so this is no [`planned_gap`].
@@ -99,19 +99,19 @@ fn is_starting(alloc: &Allocation) -> bool {
     !alloc.terminal() && alloc.verdict().is_none() && !is_broken(alloc) && !is_restarting(alloc)
 }
 
-/// True if every member that the job lacks is planned, or is new and starting. Such a one has a sign of its own.
+/// True if every member or canary that the job lacks is planned, or is new and starting. Such a one has a sign of its own.
 pub(super) fn lacks_nothing_else(state: &State, job: &Job) -> bool {
     let is_fine = |alloc: &Allocation| {
         planned_gap(state, alloc).is_some() || is_starting(alloc) || serves(state, alloc)
     };
-    members(state, job).into_iter().all(|alloc| alloc.is_some_and(is_fine))
+    members(state, job, &[Role::Counted, Role::Canary]).into_iter().all(|alloc| alloc.is_some_and(is_fine))
 }
 
-/// The last allocation of each place that the job should have filled.
-fn members<'a>(state: &'a State, job: &Job) -> Vec<Option<&'a Allocation>> {
+/// The last allocation of each place with such a role that the job should have filled.
+fn members<'a>(state: &'a State, job: &Job, roles: &[Role]) -> Vec<Option<&'a Allocation>> {
     let places = Places::of(state, job);
     let owed = places.groups().flat_map(|(_, places)| places).filter(|place| {
-        place.role == Role::Counted && !matches!(place.course, Course::Waits { why: Wait::Gate, .. })
+        roles.contains(&place.role) && !matches!(place.course, Course::Waits { why: Wait::Gate, .. })
     });
     owed.map(|place| state.alloc(place.alloc_id).map(|alloc| &**alloc)).collect()
 }

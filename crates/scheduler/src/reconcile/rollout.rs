@@ -154,7 +154,7 @@ impl<'a> Rollout<'a> {
     }
 
     /// True if the allocation or a predecessor in this deployment went wrong, and none has been healthy since.
-    fn follows_a_crash(&self, last: &Allocation) -> bool {
+    pub(crate) fn follows_a_crash(&self, last: &Allocation) -> bool {
         let line = std::iter::successors(Some(last), |alloc| {
             self.outset.input.state.alloc(alloc.previous_allocation).map(|previous| &**previous)
         });

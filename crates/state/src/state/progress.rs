@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::alloc::Holding;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, Deployment, EvalStatus, JobType, NodeId};
 
@@ -45,9 +46,14 @@ impl State {
             .task_groups
             .iter()
             .all(|(name, group)| !group.awaits_promotion() && progress.of(name).all >= group.desired_total);
-        // The scheduler keeps a system job's totals, and may not have seen the latest change of the nodes.
+        // The scheduler keeps the totals, and may not have seen the latest change of a system job's nodes, or the release
+        // of a held member.
+        let has_released =
+            || self.allocs_of_job(&key).any(|alloc| alloc.holding() == Some(Holding::Released));
         let counting = |eval: &model::Evaluation| {
-            eval.kind == JobType::System && eval.status == EvalStatus::Pending && eval.wait_until_ns == 0
+            eval.status == EvalStatus::Pending
+                && eval.wait_until_ns == 0
+                && (eval.kind == JobType::System || has_released())
         };
         complete && !self.evals_of_job(&key).any(|eval| counting(eval))
     }

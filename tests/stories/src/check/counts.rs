@@ -119,6 +119,7 @@ fn goes_by_index(group: &TaskGroup) -> bool {
 
 /// All that the versions of a story can differ in, but the counts.
 pub(super) fn revision(job: &Job) -> impl PartialEq + use<'_> {
-    let groups = job.task_groups.iter().map(|group| TaskGroup { count: 0, ..group.clone() });
+    // A stop also turns the scaling policies off.
+    let groups = job.task_groups.iter().map(|group| TaskGroup { count: 0, scaling: None, ..group.clone() });
     (groups.collect::<Vec<_>>(), job.priority, job.forced_ns, &job.depends_on, &job.multiregion)
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::alloc::Leaving;
 use model::job::Reconcile;
 use model::{Allocation, ClientStatus, Plan};
 use state::State;
@@ -39,7 +40,10 @@ impl Checker {
         else {
             return;
         };
-        let stopped = |alloc: &Allocation| plan.stops.iter().any(|stop| stop.alloc_id == alloc.id);
+        // The update may take the one that stays in the same plan. `budget.rs` judges that.
+        let stopped = |alloc: &Allocation| {
+            plan.stops.iter().any(|stop| stop.alloc_id == alloc.id && stop.why != Some(Leaving::Update))
+        };
         let fit = |alloc: &&Arc<Allocation>| {
             let marked = alloc.desired_transition.migrate == Some(true);
             runs(state, alloc)

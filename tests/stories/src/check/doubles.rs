@@ -105,6 +105,8 @@ impl Checker {
                     self.broken("NoDoubles", "two processes have one name", subject());
                 } else if !is_replaceable(alloc)
                     && !Excuse::GivenUpByOperator.covers(released)
+                    // The displaced machine is the node again, and stops the task that its clone has reported as ended.
+                    && !Excuse::CloneOfSilentNode.covers(self.cloned.contains(&alloc.id))
                     && !Excuse::CanaryBesideIt.covers(self.follows_a_canary(&other.alloc))
                 {
                     self.broken("NoDoubles", "replace = false gets a second process", subject());

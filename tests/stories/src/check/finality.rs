@@ -27,7 +27,7 @@ pub(super) struct Ledger {
     pub(super) counts: BTreeSet<Version>,
     /// The versions that only scale one whose deployment has failed.
     pub(super) scaled_failures: BTreeSet<Version>,
-    stable: BTreeMap<String, Job>,
+    pub(super) stable: BTreeMap<String, Job>,
     /// The batch work that is done.
     done: BTreeSet<(Version, Place)>,
     /// The jobs that have had allocations, and those of them that have been dead since an operator last touched them.

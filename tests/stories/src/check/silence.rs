@@ -237,7 +237,7 @@ fn held_members<'a>(state: &'a State, job: &Job) -> Vec<&'a model::Allocation> {
         super::on_every_node(job)
             || job.group(&held.task_group).is_some_and(|own| (names.len() as i64) < own.count)
     };
-    all.filter(|alloc| alloc.is_held() && alloc.next_allocation.is_nil() && has_place(alloc)).collect()
+    all.filter(|alloc| alloc.is_held() && has_place(alloc)).collect()
 }
 
 /// True if as many processes answer as the group wants. Those of `held` count as if they did.

@@ -49,6 +49,10 @@ impl Checker {
         if is_done(now) {
             self.availability.settle(job);
         }
+        // A version that a stop has replaced meanwhile becomes stable without an event of its job.
+        if job.stable {
+            self.finality.stable.insert(job.id.clone(), Job::clone(job));
+        }
         if before.status == now.status {
             return;
         }
@@ -110,9 +114,8 @@ pub(super) fn is_complete(state: &State, job: &Job) -> bool {
         let healthy: BTreeSet<Place> =
             allocs.filter(|alloc| is_healthy(state, alloc)).map(|alloc| place(alloc)).collect();
         if !on_every_node(job) || group.count == 0 {
-            let held = allocs_of(state, job.key()).filter(|alloc| {
-                alloc.task_group == group.name && alloc.holding().is_some() && alloc.next_allocation.is_nil()
-            });
+            let held =
+                allocs_of(state, job.key()).filter(|alloc| alloc.task_group == group.name && alloc.is_held());
             return healthy.len() as i64 >= (group.count - held.count() as i64).max(group.count.min(1));
         }
         let mut nodes = state.nodes().filter(|node| takes(group, node));

@@ -53,7 +53,8 @@ impl<'a> GroupReconciler<'a> {
         }
         // A good version must not fail for a place that an operator keeps empty, nor succeed without any allocation.
         if role == Role::Counted && matches!(place.course, Course::Waits { why: Wait::Held, .. }) {
-            place.is_unproven = false;
+            // A hold proves nothing, so a version that has gone wrong here takes no further member.
+            place.is_unproven = last.is_some_and(|alloc| self.rollout.follows_a_crash(alloc));
             self.changes.total -= i64::from(self.changes.total > 1);
         }
         place.lacks_room = place.request().is_some()
@@ -238,11 +239,16 @@ impl<'a> GroupReconciler<'a> {
         let input = self.outset.input;
         let own = input.eval.filter(|eval| eval.id == alloc.follow_up_eval);
         let timer = own.or_else(|| input.state.eval(alloc.follow_up_eval).map(|eval| &**eval));
-        let timer = timer.filter(|eval| {
-            eval.triggered_by == Trigger::AllocFailure
-                && (self.is_interrupted(alloc) || at_ns < eval.wait_until_ns.saturating_add(BATCH_NS))
-        });
-        match timer {
+        let is_served_at =
+            |due_ns: i64| self.is_interrupted(alloc) || at_ns < due_ns.saturating_add(BATCH_NS);
+        // A collected evaluation has run. The scheduler would set a new timer, but a reader would show this wait for ever.
+        let is_collected = timer.is_none() && !alloc.follow_up_eval.is_nil();
+        if is_collected && input.eval.is_none() && is_served_at(input.now_ns) {
+            return None;
+        }
+        match timer
+            .filter(|eval| eval.triggered_by == Trigger::AllocFailure && is_served_at(eval.wait_until_ns))
+        {
             Some(eval) if own.is_some() || eval.wait_until_ns <= input.now_ns => None,
             Some(eval) if eval.status == EvalStatus::Pending => Some(eval.wait_until_ns.min(at_ns)),
             _ => Some(at_ns),
