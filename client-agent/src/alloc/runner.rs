@@ -216,6 +216,8 @@ impl AllocRunner {
             let mut sleep = self.step().await;
             if self.has_ended() {
                 if let Some(done) = self.shutdown.take() {
+                    // No later agent would remove the network.
+                    self.network.until_gone().await;
                     // The agent may have timed out waiting.
                     let _ = done.send(());
                     return;

@@ -89,6 +89,26 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_development_agent_removes_its_bridges_before_it_ends() {
+    if !image::made() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.agent(&server).await;
+    let mut job = (*batch("bridge", vec![DOCKER.task(STAY)])).clone();
+    job.task_groups[0].networks = vec![NetworkAsk { mode: "bridge".into(), ..NetworkAsk::default() }];
+    let id = server.place(&Arc::new(job)).await;
+    until_ready(&home, &server, id).await;
+    let has_holder = || {
+        let listed = Command::new("docker").args(["ps", "--all", "--format={{.Names}}"]).output().unwrap();
+        String::from_utf8_lossy(&listed.stdout).contains(&format!("nomad_init_{id}"))
+    };
+    assert!(has_holder());
+    agent.shutdown().await;
+    assert!(!has_holder());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_service_keeps_the_containers_address_across_agents() {
     if !image::made() {
         return;
