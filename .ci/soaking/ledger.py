@@ -39,6 +39,14 @@ class Ledger:
         unpassed = [stage for stage in stages if self.result(stage) != "passed"]
         return sorted(unpassed, key=lambda stage: ORDER.get(self.result(stage), 1))
 
+    def adopt(self, passes: dict[str, Record]) -> None:
+        """Takes over another checkout's passes on these sources, unless this one has its own result on them."""
+        for stage in self._catalog.stages():
+            own, other = records.load(stage.name), passes.get(stage.name)
+            inputs = self._catalog.inputs_of(stage, self._sources) if other else None
+            if other and other.inputs == inputs and (own is None or own.inputs != inputs):
+                records.save(stage.name, other)
+
     def forget_passes(self, stages: list[Step]) -> None:
         for stage in stages:
             if self.result(stage) == "passed":

@@ -69,7 +69,6 @@ def chosen_stages(catalog: Catalog, options: argparse.Namespace) -> list[Step]:
 
 def work(catalog: Catalog, stages: list[Step], options: argparse.Namespace) -> Builds:
     """Runs the stages that are left. Ctrl-C, SIGTERM and a closed terminal end them, and this then returns."""
-    records.FOLDER.mkdir(parents=True, exist_ok=True)
     with (records.FOLDER / "lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -116,17 +115,28 @@ def report(stages: list[Step], ledger: Ledger, builds: Builds) -> int:
     return UNFINISHED if left else 0
 
 
+def renew_receipt(catalog: Catalog) -> None:
+    """Writes down each stage that has passed with at least the usual size, also if others are left."""
+    ledger = Ledger(catalog, USUAL_SIZE, None)
+    results = {stage.name: ledger.current(stage) for stage in catalog.stages()}
+    passes = {name: record for name, record in results.items() if record and record.result == "passed"}
+    if passes or receipt.FILE.exists():
+        receipt.write(passes)
+        print(f"Commit {receipt.FILE}, which shows other checkouts and deploy/release what has passed.")
+
+
 def main() -> int:
     catalog = Catalog()
     options = arguments(catalog)
     stages = chosen_stages(catalog, options)
+    records.FOLDER.mkdir(parents=True, exist_ok=True)
+    Ledger(catalog, USUAL_SIZE, None).adopt(receipt.read())
     builds = Builds() if options.status else work(catalog, stages, options)
     # This ledger is a new one, because the sources may have changed meanwhile.
     ledger = Ledger(catalog, options.size, options.seed)
     status = report(stages, ledger, builds)
-    if status == 0 and options.release and not options.words and options.size >= USUAL_SIZE:
-        receipt.write({stage.name: record for stage in stages if (record := ledger.current(stage))})
-        print(f"Commit {receipt.FILE}, which shows deploy/release that the soak has passed.")
+    if options.release and not options.status:
+        renew_receipt(catalog)
     if not options.words and not options.release:
         names = " ".join(stage.name for stage in catalog.stages() if stage.is_for_release)
         print(f"A release also needs these, which --release adds: {names}")

@@ -1,8 +1,10 @@
 """The receipt of a release's soak: a committed file with each stage's pass, for a machine without the records.
 
-As a program, it fails and says why unless the receipt covers every stage on the sources as they are now.
+Another checkout goes on from it, and `deploy/release` trusts it. As a program, this fails and says why unless the
+receipt covers every stage on the sources as they are now.
 """
 
+import re
 import sys
 import textwrap
 from pathlib import Path
@@ -14,14 +16,21 @@ from records import Record
 # No stage reads this folder, so the receipt does not outdate itself.
 FILE = Path(".ci/soak-receipt")
 HEADING = "# `just soak --release` writes this file: each stage, the digest of its sources, its seed and its size.\n"
+LINE = re.compile(r"(\w+) (\w+) (\d+) (\d+)")
 
 
 def write(passes: dict[str, Record]) -> None:
     FILE.write_text(HEADING + "".join(f"{name} {one.inputs} {one.seed} {one.size}\n" for name, one in passes.items()))
 
 
+def read() -> dict[str, Record]:
+    """The passes by their stages. A line that a merge or an editor has damaged is none."""
+    rows = (LINE.fullmatch(line.strip()) for line in (FILE.read_text() if FILE.exists() else "").splitlines())
+    return {row[1]: Record(row[2], int(row[3]), int(row[4]), "passed", seconds=0, failures=0) for row in rows if row}
+
+
 def uncovered() -> list[str]:
-    passed = {tuple(line.split()[:2]) for line in FILE.read_text().splitlines()}
+    passed = {(name, record.inputs) for name, record in read().items()}
     catalog, sources = Catalog(), Sources()
     return [stage.name for stage in catalog.stages() if (stage.name, catalog.inputs_of(stage, sources)) not in passed]
 

@@ -1,5 +1,6 @@
 """Checks that the soak keeps its results, and that it builds the optimized binary only when the product changes."""
 
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -39,14 +40,21 @@ class Soak(unittest.TestCase):
             done = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
             return done.returncode, done.stdout.strip()
 
-        self.expect(0, ["last"], "--release", "last")
-        self.expect(0, ALL)
-        self.expect(0, [], "--release", "--size", "1")
+        self.expect(0, [*ALL, "last"], "--release", "--size", "1")
         self.assertEqual(check(), (1, "there is no .ci/soak-receipt"))
-        self.expect(0, [], "--release")
+        self.expect(0, ALL, "--release", *ALL)
+        self.assertEqual(check(), (1, "these stages have not passed on these sources: last"))
+        self.expect(0, ["last"], "--release")
         self.assertEqual(check(), (0, ""))
         self.checkout.write("docs/README.md", "a change")
         self.assertEqual(check(), (1, "these stages have not passed on these sources: second"))
+
+    def test_a_checkout_without_records_goes_on_from_the_receipt(self) -> None:
+        self.expect(0, ALL, "--release", *ALL)
+        shutil.rmtree(self.checkout.root / "target/soak")
+        self.checkout.write("docs/README.md", "a change")
+        self.expect(0, ["second", "last"], "--release")
+        self.expect(0, ["first"], "--again", "first")
 
     def test_an_interrupted_soak_goes_on_with_the_same_seed(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
