@@ -22,7 +22,7 @@ pub struct Artifacts {
     /// Time limit for cloning a repository.
     #[serde(with = "duration")]
     pub git_timeout: Duration,
-    /// Has no effect: Mercurial is not built.
+    /// Has no effect: Mercurial is not supported.
     #[serde(with = "duration")]
     pub hg_timeout: Duration,
     /// Time limit of one download from S3. Default: `http_read_timeout`.

@@ -12,7 +12,7 @@ pub struct ServerJoin {
     /// Used like `retry_join`.
     #[serde(serialize_with = "without_secrets")]
     pub start_join: Vec<String>,
-    /// Addresses that are tried until one answers, and entries that [ask a cloud or a program](clouds.md#cloud-auto-join)
+    /// Addresses that are tried until one responds, and entries that [ask a cloud or a program](clouds.md#cloud-auto-join)
     /// for them.
     #[serde(serialize_with = "without_secrets")]
     pub retry_join: Vec<String>,

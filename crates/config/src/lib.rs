@@ -131,9 +131,9 @@ pub struct Config {
     /// The same on SIGTERM.
     #[serde(rename(serialize = "LeaveOnTerm"))]
     pub leave_on_terminate: bool,
-    /// A server answers `/v1/agent/host` and `/v1/agent/pprof/cmdline` even without access control.
+    /// A server serves `/v1/agent/host` and `/v1/agent/pprof/cmdline` even without access control.
     pub enable_debug: bool,
-    /// Headers added to every answer of the HTTP API.
+    /// Headers added to every response of the HTTP API.
     #[serde(rename(serialize = "HTTPAPIResponseHeaders"))]
     pub http_api_response_headers: BTreeMap<String, String>,
     /// Ports to listen on; 0 lets the kernel choose.
@@ -316,7 +316,7 @@ pub enum ConfigError {
         key: String,
         message: String,
     },
-    /// A block of Nomad's that would change the agent's behaviour and is not built.
+    /// A block of Nomad's that would change the agent's behaviour and is not supported.
     #[error("{}: {what} is not supported yet", .file.display())]
     Unsupported {
         file: PathBuf,

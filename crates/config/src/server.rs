@@ -323,7 +323,7 @@ pub struct Search {
     /// Objects of each kind that a fuzzy search examines. Default: all.
     #[serde(serialize_with = "shown_or::<20, _>")]
     pub limit_query: Option<u32>,
-    /// Matches of each kind in an answer. Default: 20.
+    /// Matches of each kind in a response. Default: 20.
     #[serde(serialize_with = "shown_or::<100, _>")]
     pub limit_results: Option<u32>,
     /// Shortest text of a fuzzy search.

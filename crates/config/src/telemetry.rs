@@ -8,7 +8,7 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Telemetry {
-    /// Whether `/v1/metrics?format=prometheus` answers.
+    /// Whether `/v1/metrics?format=prometheus` is served.
     pub prometheus_metrics: bool,
     /// Leave out the label `host`.
     pub disable_hostname: bool,

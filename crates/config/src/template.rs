@@ -13,17 +13,17 @@ pub struct Template {
     /// Older name of `function_denylist`; both are used.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub function_blacklist: Vec<String>,
-    /// Whether `file` reads files outside of the allocation's directory, with the agent's rights.
+    /// Whether `file` reads files outside of the allocation's directory, with the agent's permissions.
     #[serde(rename(serialize = "DisableSandbox"))]
     pub disable_file_sandbox: bool,
     /// How long changed data may settle before a template without its own `wait` is rendered again.
     pub wait: Wait,
     /// Limits of the `wait` that jobs ask for; zeros limit nothing.
     pub wait_bounds: Wait,
-    /// How long Consul may hold a query whose answer does not change; 1s to 10m.
+    /// How long Consul may hold a query whose response does not change; 1s to 10m.
     #[serde(rename(serialize = "BlockQueryWaitTime"), with = "duration")]
     pub block_query_wait: Duration,
-    /// Any server of Consul may answer that has heard from its leader within this time. Default: only the leader.
+    /// Any server of Consul may respond that has heard from its leader within this time. Default: only the leader.
     #[serde(with = "duration")]
     pub max_stale: Duration,
     /// Whether a task that does not [log in to Consul](services.md#logins) reads with the agent's `consul.token`, or
@@ -40,8 +40,8 @@ pub struct Template {
     /// How a failed request to Vault is repeated. Without the block, a task waits for five minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vault_retry: Option<Retry>,
-    /// How long a starting task waits for the servers to answer: the sum of the pauses, and at least 3s. The servers
-    /// send their answers unasked, so nothing is repeated. Without the block, a task waits for ever.
+    /// How long a starting task waits for the servers to respond: the sum of the pauses, and at least 3s. The servers
+    /// send their responses unasked, so nothing is repeated. Without the block, a task waits for ever.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nomad_retry: Option<Retry>,
 }
@@ -50,7 +50,7 @@ pub struct Template {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Retry {
-    /// Repetitions after which a task that has no answer yet fails; 0 for no limit. A task that has one keeps it and
+    /// Repetitions after which a task that has no response yet fails; 0 for no limit. A task that has one keeps it and
     /// runs on. Default: `12`.
     pub attempts: u32,
     /// The first pause, which doubles with each repetition. Default: `"250ms"`.

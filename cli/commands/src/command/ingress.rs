@@ -21,7 +21,7 @@ flags! {
 pub(super) fn command() -> Command {
     let status = Command::new(
         "status",
-        "Show each host's job, instances and certificate, and what the proxies answer",
+        "Show each host's job, instances and certificate, and how the proxies respond",
         run,
     )
     .note("Without a namespace, the command covers all namespaces that the token may read.")

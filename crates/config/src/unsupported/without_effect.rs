@@ -46,7 +46,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
     ),
     dropped(
         &["client.fingerprint"],
-        "the agent asks only the cloud that client.cloud names, and tries until that answers",
+        "the agent asks only the cloud that client.cloud names, and tries until that responds",
     ),
     dropped(
         &["client.gc_volumes_on_node_gc"],

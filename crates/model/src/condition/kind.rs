@@ -133,7 +133,7 @@ kinds! {
         "Read `drover job explain` and the task's logs.";
     Unknown = "unknown" of [Job, Node] Critical Lasting AfterGoodMinute,
         "The driver of a task is off or does not respond, so the task may or may not run.",
-        "Bring the driver back, such as Docker's engine.";
+        "Bring the driver back, such as the Docker daemon.";
     AddressChanged = "address changed" of [Job, Node] Critical Lasting AfterGoodMinute,
         "An allocation has ports on an address that its node has lost.",
         "Replace it with `drover alloc stop`.";

@@ -11,7 +11,7 @@ wire! {
         "ControllerInfo" controller: Option<ControllerInfo>,
         /// `healthy`, or what is wrong.
         "HealthDescription" health_description: String,
-        /// Whether the plugin answered its last probe.
+        /// Whether the plugin responded to its last probe.
         "Healthy" healthy: bool,
         /// What the plugin can do on its node; `null` in the list of controllers.
         "NodeInfo" node: Option<NodeInfo>,

@@ -51,7 +51,7 @@ wire! {
         "Name" name: String,
         /// What is reserved for the proxy.
         "Resources" resources: Option<SidecarResources>,
-        /// The time between withdrawing the services and the stop signal.
+        /// The time between deregistering the services and the stop signal.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
         /// The user that the proxy runs as. It has no effect.
         "User" user: String,
@@ -142,7 +142,7 @@ wire! {
     ExposePath {
         /// The label of the port on which the proxy listens.
         "ListenerPort" listener_port: String,
-        /// The port on which the service answers.
+        /// The port on which the service responds.
         "LocalPathPort" local_path_port: i64,
         /// The HTTP path.
         "Path" path: String,

@@ -111,7 +111,7 @@ wire! {
     }
     /// A service outside the mesh.
     LinkedService {
-        /// The file of the authority that signed the service's certificate.
+        /// The file of the CA that signed the service's certificate.
         "CAFile" ca_file: String,
         /// The file of the certificate that the gateway shows.
         "CertFile" cert_file: String,

@@ -110,7 +110,7 @@ impl<'a> Endpoint<'a> {
         if let Some(description) = self.operation["description"].as_str() {
             page += &format!("\n{description}\n");
         }
-        page += &format!("\n**Rights:** {}\n", text(&self.operation["x-rights"]));
+        page += &format!("\n**Permissions:** {}\n", text(&self.operation["x-rights"]));
         page += &(self.own_parameters() + &self.body(document) + &self.responses());
         match example {
             Some(example) => page + &shown(example),
@@ -161,7 +161,7 @@ impl<'a> Endpoint<'a> {
             _ => [status.clone(), text(&response["description"])],
         };
         table(
-            ["status", "answer"],
+            ["status", "response"],
             responses.iter().filter(|(_, response)| response.get("description").is_some()).map(row),
         )
     }

@@ -45,7 +45,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(Policy::schema);
     /// Delete a policy
     ///
-    /// Tokens that name it lose its rights.
+    /// Tokens that name it lose its permissions.
     Delete "/v1/acl/policy/:policy" Write [Management] => policies::delete(policy),
         no_query();
     /// List tokens
@@ -55,7 +55,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read @page global").answers(&[Json(Vec::<TokenStub>::schema)]);
     /// Create a token
     ///
-    /// The answer has the secret.
+    /// The response has the secret.
     ///
     /// - 400: The token is invalid.
     Put "/v1/acl/token" Write [Management] => tokens::put(token),
@@ -97,7 +97,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Import a token, a role or a binding rule
     ///
     /// Creates the object under the ids that another cluster gave it, which the other routes do not allow. `drover
-    /// import` uses this. The answer is the object.
+    /// import` uses this. The response is the object.
     ///
     /// - 400: The object is invalid, or its id or its secret is taken.
     Put "/v1/acl/import" Write [Management] => acl::import(),
@@ -186,7 +186,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query();
     /// Log in with a JWT
     ///
-    /// The answer is a new token with the rights that the method's binding rules give.
+    /// The response is a new token with the permissions that the method's binding rules give.
     ///
     /// - 401: The JWT is not valid for this method.
     /// - 500: The method's provider or its keys cannot be used.
@@ -194,14 +194,14 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(LoginRequest::schema).answers(&[Json(Token::schema)]);
     /// Begin an OIDC login
     ///
-    /// The answer is the provider's page, on which the user signs in.
+    /// The response is the provider's page, on which the user signs in.
     ///
     /// - 500: The method's provider or its keys cannot be used.
     Put "/v1/acl/oidc/auth-url" Write [Public] => auth_methods::auth_url(),
         no_query().takes(AuthUrlRequest::schema).answers(&[Json(AuthUrl::schema)]);
     /// Complete an OIDC login
     ///
-    /// The answer is a new token with the rights that the method's binding rules give.
+    /// The response is a new token with the permissions that the method's binding rules give.
     ///
     /// - 401: The provider's token is not valid for this method.
     /// - 500: The method's provider or its keys cannot be used.

@@ -20,7 +20,7 @@ use crate::http::routes::{Access, Row, Verb};
 pub(super) const ROWS: &[Row] = rows! {
     /// Read the leader's address
     ///
-    /// The answer is the address at which the other servers reach the leader, not that of its HTTP API.
+    /// The response is the address at which the other servers reach the leader, not that of its HTTP API.
     Get "/v1/status/leader" Local [Public] => operator::leader(),
         no_query().answers(&[Json(String::schema)]);
     /// List the servers' addresses
@@ -41,7 +41,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Json(AgentSelf::schema)]);
     /// Check an agent's health
     ///
-    /// The answer has an entry for the agent's `server` and one for its `client`. `type` selects one of them.
+    /// The response has an entry for the agent's `server` and one for its `client`. `type` selects one of them.
     ///
     /// - 500: A part is unhealthy, such as a server without a leader. The body is the same JSON as for 200.
     Get "/v1/agent/health" Local [Public] => agent::health(),
@@ -54,14 +54,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 501: The agent runs no client.
     Get "/v1/agent/servers" Local [AGENT_READ] => agent_actions::servers(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
-    /// Answers 501, or 400 without `address`. Change `client.servers` and reload the agent instead.
+    /// Returns 501, or 400 without `address`. Change `client.servers` and reload the agent instead.
     ///
     /// - 501: Always, unless `address` is missing.
     Put "/v1/agent/servers" Local [AGENT_WRITE] => agent_actions::set_servers(),
         query("address").always_fails();
     /// Reload an agent's configuration
     ///
-    /// The agent that is asked does what it does on SIGHUP, and answers when that is done.
+    /// The agent that is asked does what it does on SIGHUP, and responds when that is done.
     ///
     /// - 500: The configuration has an error, so the earlier one stays in force.
     Put "/v1/agent/reload" Local [AGENT_WRITE] => agent_actions::reload(),
@@ -69,7 +69,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Join other servers
     ///
     /// A server of another region makes the two regions know each other. The status is 200 even if no server was
-    /// joined, so read the answer.
+    /// joined, so read the response.
     ///
     /// - 400: `address` is missing.
     Put "/v1/agent/join" Local [AGENT_WRITE] => agent_actions::join(),
@@ -105,19 +105,19 @@ pub(super) const ROWS: &[Row] = rows! {
         query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
     /// Follow an agent's log
     ///
-    /// The answer stays open. `node_id` or `server_id` selects another agent than the one that is asked.
+    /// The response stays open. `node_id` or `server_id` selects another agent than the one that is asked.
     ///
     /// - 400: The level or the server is unknown, or the request names both a node and a server.
     /// - 501: The log of the selected agent cannot be followed from here.
     Get "/v1/agent/monitor" Local [AGENT_READ] => monitor::stream(),
         query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
-    /// Refused without access control or `enable_debug`. With either, a server answers with facts about its machine.
+    /// Refused without access control or `enable_debug`. With either, a server responds with facts about its machine.
     ///
     /// - 200: Access control or `enable_debug` is on.
     /// - 501: The request names another agent.
     Get "/v1/agent/host" Local [AGENT_READ] => agent_debug::host(),
         no_query().always_fails().other_responses(&[(200, Json(host_facts))]);
-    /// Refused, because Drover has no profiles of Go. With access control or `enable_debug`, `cmdline` answers with
+    /// Refused, because Drover has no profiles of Go. With access control or `enable_debug`, `cmdline` responds with
     /// the names of the agent's flags.
     ///
     /// - 200: Access control or `enable_debug` is on, and the profile is `cmdline`.
@@ -126,13 +126,13 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().always_fails().other_responses(&[(200, Text)]);
     /// Follow the cluster's events
     ///
-    /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index. If the
-    /// server no longer holds all events from there on, the answer has the header `X-Drover-Events-Lost`.
+    /// The response stays open, and has one JSON object on each line. With `index`, it begins at that index. If the
+    /// server no longer holds all events from there on, the response has the header `X-Drover-Events-Lost`.
     ///
     /// Rights: The topics `Job`, `Allocation`, `Evaluation`, `Deployment`, `Service` and `Attention` need `read-job`
-    /// in the namespace. `Node`, `HostVolume`, `CSIVolume` and `CSIPlugin` need the right to read those objects, `Variable`
-    /// shows the paths that the token may list, and all others need a management token. A stream that is refused
-    /// has the status 200 and ends without a line.
+    /// in the namespace. `Node`, `HostVolume`, `CSIVolume` and `CSIPlugin` need the permission to read those objects,
+    /// `Variable` shows the paths that the token may list, and all others need a management token. A stream that is
+    /// refused has the status 200 and ends without a line.
     ///
     /// - 400: A topic or the index is malformed.
     /// - 500: `server.enable_event_broker` is false.
@@ -149,7 +149,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// The forms are for browsers, and their paths may change.
     ///
-    /// Rights: Each action needs the same right as its endpoint.
+    /// Rights: Each action needs the same permission as its endpoint.
     Put "/ui/*rest" Local [Public] => ui::answer(),
         no_query().answers(&[Html]).other_responses(ERROR_PAGES);
     /// Read an agent's metrics

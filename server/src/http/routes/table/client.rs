@@ -78,7 +78,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace task history").answers(&[Json(AllocUsage::schema)]);
     /// Read the results of an allocation's checks
     ///
-    /// The answer has the results by the id of the check.
+    /// The response has the results by the id of the check.
     ///
     /// - 404: The allocation is unknown.
     Get "/v1/client/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
@@ -139,37 +139,37 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace");
     /// Download an allocation's data
     ///
-    /// The answer is a tar archive of the directories that a migration takes along.
+    /// The response is a tar archive of the directories that a migration takes along.
     ///
     /// - 404: The allocation is unknown.
     /// - 409: The allocation still runs.
     Get "/v1/client/allocation/:alloc/snapshot" Session [OrAgent(&Management)] => client::of_alloc(alloc),
         query("namespace").answers(&[Bytes]);
-    /// Answers 501, because pausing a task by hand is not built.
+    /// Returns 501, because pausing a task by hand is not supported.
     ///
     /// - 501: Always.
     Get "/v1/client/allocation/:alloc/pause" Session [Namespace(&[ReadJob])] => client::not_implemented(),
         no_query().always_fails();
-    /// Answers 501, because pausing a task by hand is not built.
+    /// Returns 501, because pausing a task by hand is not supported.
     ///
     /// - 501: Always.
     Put "/v1/client/allocation/:alloc/pause" Session [Namespace(&[SubmitJob, PauseAllocation])]
         => client::not_implemented(),
         no_query().always_fails();
-    /// Answers 404 for every other path below an allocation.
+    /// Returns 404 for every other path below an allocation.
     Get "/v1/client/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
-    /// Answers 404 for every other path below an allocation.
+    /// Returns 404 for every other path below an allocation.
     Put "/v1/client/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
-    /// Answers 404. Read `/v1/allocation/{alloc}` instead.
+    /// Returns 404. Read `/v1/allocation/{alloc}` instead.
     Get "/v1/client/allocation/:alloc" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// End the repair of a node's files
     ///
     /// The leader sends this to a node. Other callers use `/v1/node/{node}/repair`.
     ///
-    /// - 500: The node cannot write to its disk. The leader passes this answer on.
+    /// - 500: The node cannot write to its disk. The leader passes this response on.
     Put "/v1/client/repair" Session [Server] => client::of_node(),
         query("@node").may_take(api::actions::NodeRepairRequest::schema).answers(&[Json(api::actions::NodeRepaired::schema)]);
     /// Have a node call another
@@ -183,14 +183,14 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/create`.
     ///
-    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this answer on.
+    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this response on.
     Put "/v1/client/volume" Session [Server] => client::of_node(),
         query("@node").takes(DynamicVolume::schema);
     /// Remove a host volume from a node
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/{volume}`.
     ///
-    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this answer on.
+    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this response on.
     Delete "/v1/client/volume/:volume" Session [Server] => client::of_node(),
         query("@node");
 };

@@ -26,7 +26,7 @@ use crate::http::routes::{Access, Row, Verb};
 pub(super) const ROWS: &[Row] = rows! {
     /// List namespaces
     ///
-    /// Rights: Lists the namespaces in which the token has any right.
+    /// Rights: Lists the namespaces in which the token has any permission.
     Get "/v1/namespaces" Read [InHandler] => namespaces::list(),
         query("@read prefix").answers(&[Json(Vec::<Namespace>::schema)]);
     /// Create or replace a namespace
@@ -36,7 +36,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(Namespace::schema);
     /// Read a namespace
     ///
-    /// Rights: Needs any right in that namespace.
+    /// Rights: Needs any permission in that namespace.
     ///
     /// - 404: The namespace is unknown.
     Get "/v1/namespace/*namespace" Read [InHandler] => namespaces::read(namespace),
@@ -118,7 +118,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// A forgotten copy stays refused, and is listed again if it connects. Nomad does not have this.
     ///
-    /// - 400: The node or the copy is unknown, or the node's present agent still answers.
+    /// - 400: The node or the clone is unknown, or the node's present agent still responds.
     Put "/v1/node/:node/copies" Write [NODE_WRITE] => node_actions::copies(node),
         no_query().takes(NodeCopiesRequest::schema).answers(&[Json(NodeChanged::schema)]);
     /// Give a reinstalled machine the volumes of its former node
@@ -152,9 +152,11 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Node::schema)]);
     /// Read the catalog as Consul shows it
     ///
-    /// Answers Consul's reads of services, nodes, checks, keys, intentions and certificates. Nomad does not have this endpoint.
+    /// Serves Consul's reads of services, nodes, checks, keys, intentions and certificates. Nomad does not have this
+    /// endpoint.
     ///
-    /// Rights: Needs any right in a namespace, or a workload identity. The answer has only what the token may read.
+    /// Rights: Needs any permission in a namespace, or a workload identity. The response has only what the token may
+    /// read.
     ///
     /// - 500: The filter is malformed, for which Consul has this status too.
     Get "/v1/consul/v1/*path" Read [InHandler] => consul::read(path),
@@ -186,7 +188,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace");
     /// Search for ids by prefix
     ///
-    /// Changes nothing. The answer has at most 20 matches for each context.
+    /// Changes nothing. The response has at most 20 matches for each context.
     ///
     /// Rights: Searches what the token may read. One context that it may not read is refused.
     Put "/v1/search" Read [InHandler] => search::by_prefix(),

@@ -81,7 +81,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace plugin_id snapshot_id");
     /// List CSI plugins
     ///
-    /// The list is empty without a `type`. As in Nomad, the answer for a type other than `csi` has no body.
+    /// The list is empty without a `type`. As in Nomad, the response for a type other than `csi` has no body.
     Get "/v1/plugins" Read [Cluster(Scope::Plugin, List)] => csi::plugins(),
         query("@read @page type").answers(&[Json(Vec::<PluginStub>::schema)]);
     /// Read a CSI plugin

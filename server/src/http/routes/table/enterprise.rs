@@ -5,12 +5,12 @@ use crate::http::handlers::unsupported;
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
-    /// Answers 501, as Nomad's free edition does.
+    /// Returns 501, as Nomad's free edition does.
     Other "/v1/recommendations" Any [Public] => unsupported::enterprise();
-    /// Answers 501, as Nomad's free edition does.
+    /// Returns 501, as Nomad's free edition does.
     Other "/v1/recommendations/*rest" Any [Public] => unsupported::enterprise();
-    /// Answers 501, as Nomad's free edition does.
+    /// Returns 501, as Nomad's free edition does.
     Other "/v1/recommendation" Any [Public] => unsupported::enterprise();
-    /// Answers 501, as Nomad's free edition does.
+    /// Returns 501, as Nomad's free edition does.
     Other "/v1/recommendation/*rest" Any [Public] => unsupported::enterprise();
 };

@@ -37,13 +37,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Register a job
     ///
     /// Creates the job, or updates the one with its id. A job that differs from the stored one becomes a new version.
-    /// The answer comes when a majority of the servers has stored the job; the scheduler acts afterwards.
+    /// The response comes when a majority of the servers has stored the job; the scheduler acts afterwards.
     ///
-    /// Rights: Needs `submit-job` or `register-job` in the job's namespace. A job with volumes also needs the right to
-    /// mount them.
+    /// Rights: Needs `submit-job` or `register-job` in the job's namespace. A job with volumes also needs the
+    /// permission to mount them.
     ///
     /// - 400: The body is not JSON, it has no job or the job has no id, or `EvalPriority` is out of range.
-    /// - 403: The token lacks a right, or the scheduler's configuration rejects registrations.
+    /// - 403: The token lacks a permission, or the scheduler's configuration rejects registrations.
     /// - 500: The job is invalid, a policy refuses it, or `EnforceIndex` is set and the index differs. If the text
     ///   begins with `outcome unknown`, the job may have been stored: read it to find out.
     Put "/v1/jobs" Write [InHandler] => jobs::register(),
@@ -56,18 +56,18 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read @page include_children").answers(&[Json(Vec::<JobStatus>::schema)]);
     /// Read the status of several jobs
     ///
-    /// Changes nothing. Unknown jobs are left out of the answer. With access control on, send it as POST: PUT then gets
-    /// 405.
+    /// Changes nothing. Unknown jobs are left out of the response. With access control on, send it as POST: PUT then
+    /// gets 405.
     ///
     /// - 400: The body names no job.
     Put "/v1/jobs/statuses" Read [READ_JOB] => statuses::some(),
         query("@read @page").takes(JobStatusesRequest::schema).answers(&[Json(Vec::<JobStatus>::schema)]);
     /// Turn a job file into JSON
     ///
-    /// Registers nothing. The answer can be sent as the `Job` of a registration. Functions that read files are not
+    /// Registers nothing. The response can be sent as the `Job` of a registration. Functions that read files are not
     /// available.
     ///
-    /// - 400: The text is empty or has an error. The answer gives its line and column.
+    /// - 400: The text is empty or has an error. The response gives its line and column.
     Put "/v1/jobs/parse" Any [Namespace(&[ParseJob, SubmitJob])] => parse::job_file(),
         query("namespace").takes(ParseRequest::schema).answers(&[Json(ParsedJob::schema)]);
     /// Count a job's allocations by status
@@ -126,7 +126,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read all").answers(&[Json(Vec::<Deployment>::schema)]);
     /// Read a job's latest deployment
     ///
-    /// The answer is `null` if the job has none or is unknown.
+    /// The response is `null` if the job has none or is unknown.
     Get "/v1/job/*job/deployment" Read [READ_JOB] => deployments::latest_of_job(job),
         query("@read").answers(&[Json(Option::<Deployment>::schema)]);
     /// Read the source of a job's version
@@ -159,7 +159,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Registers the earlier definition again, as a new version.
     ///
-    /// Rights: A job with volumes also needs the right to mount them.
+    /// Rights: A job with volumes also needs the permission to mount them.
     ///
     /// - 400: `JobID` is missing or differs from the path.
     /// - 500: The job, the version or the tag is unknown, the version is the current one, `EnforcePriorVersion`
@@ -237,7 +237,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace").answers(&[Json(TagResponse::schema)]);
     /// Read a job
     ///
-    /// The answer is the current version, with its defaults filled in.
+    /// The response is the current version, with its defaults filled in.
     ///
     /// - 404: The job is unknown.
     Get "/v1/job/*job" Read [READ_JOB] => jobs::read(job),
@@ -246,8 +246,8 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Works like `PUT /v1/jobs`, and also creates a job that does not exist.
     ///
-    /// Rights: Needs `submit-job` or `register-job` in the job's namespace. A job with volumes also needs the right to
-    /// mount them.
+    /// Rights: Needs `submit-job` or `register-job` in the job's namespace. A job with volumes also needs the
+    /// permission to mount them.
     ///
     /// - 400: The body has no job, or the job's id differs from the path.
     /// - 500: The job is invalid, or `EnforceIndex` is set and the index differs. If the text begins with
@@ -257,8 +257,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Stop a job
     ///
     /// Stops the job's allocations. Without `purge`, the job can still be read and started again until it is collected.
-    /// An unknown job is no error: the answer then has no `EvalID`. With `global`, a multiregion job is stopped in all
-    /// its regions.
+    /// An unknown job is no error: the response then has no `EvalID`. With `global`, a multiregion job is stopped in
+    /// all its regions.
     ///
     /// Rights: With `purge`, `deregister-job` is not enough.
     ///
@@ -268,7 +268,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Validate a job
     ///
     /// Checks the job as a registration does, and stores nothing. An invalid job gets the status 200, with its errors
-    /// in the answer.
+    /// in the response.
     ///
     /// Rights: Needs `read-job` in the job's namespace.
     ///

@@ -43,15 +43,15 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Json(ReplicationStatus::schema)]);
     /// Read the licence
     ///
-    /// The answer is empty, because Drover needs no licence key.
+    /// The response is empty, because Drover needs no licence key.
     Get "/v1/operator/license" Any [Public] => unsupported::license(),
         no_query().with_status(204);
-    /// Answers 501, as Nomad's free edition does.
+    /// Returns 501, as Nomad's free edition does.
     ///
     /// - 501: Always.
     Put "/v1/operator/license" Any [Public] => unsupported::enterprise(),
         no_query().always_fails();
-    /// Answers 501, as Nomad's free edition does. With access control, only POST does, and PUT gets 405.
+    /// Returns 501, as Nomad's free edition does. With access control, only POST does, and PUT gets 405.
     ///
     /// - 501: Always.
     Put "/v1/operator/utilization" Any [Public] => unsupported::enterprise(),
@@ -93,7 +93,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace").answers(&[Json(api::attention::Proceeding::schema)]);
     /// List the hosts of the ingress
     ///
-    /// Each host has its routes, its certificate, its order, and what each proxy answers. Without `namespace`, the list
+    /// Each host has its routes, its certificate, its order, and each proxy's response. Without `namespace`, the list
     /// covers all namespaces. Nomad does not have this endpoint.
     ///
     /// Rights: A host needs `read-job` in its namespace.
@@ -101,7 +101,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace").answers(&[Json(Vec::<api::ingress::status::IngressHost>::schema)]);
     /// Read the settings for notifications
     ///
-    /// The answer says which receivers have a URL, and shows none. Nomad does not have this endpoint.
+    /// The response says which receivers have a URL, and shows none. Nomad does not have this endpoint.
     Get "/v1/operator/notifications" Write [OPERATOR_READ] => notifications::read(),
         no_query().answers(&[Json(Notifications::schema)]);
     /// Change the cluster's settings for notifications
@@ -158,7 +158,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("stale").answers(&[Json(Autopilot::schema)]);
     /// Replace the autopilot's configuration
     ///
-    /// The answer is `false` if `cas` did not match.
+    /// The response is `false` if `cas` did not match.
     ///
     /// - 400: The body or `cas` is invalid.
     Put "/v1/operator/autopilot/configuration" Write [OPERATOR_WRITE] => operator_config::set_autopilot(),

@@ -13,13 +13,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// List quotas
     ///
     /// Rights: With `read` in the `quota` block, a token sees all quotas. Otherwise it sees those of the namespaces in
-    /// which it has a right.
+    /// which it has a permission.
     Get "/v1/quotas" Read [InHandler] => quotas::list(),
         query("@read prefix").answers(&[Json(Vec::<QuotaSpec>::schema)]);
     /// List the usage of quotas
     ///
     /// Rights: With `read` in the `quota` block, a token sees all quotas. Otherwise it sees those of the namespaces in
-    /// which it has a right.
+    /// which it has a permission.
     Get "/v1/quota-usages" Read [InHandler] => quotas::list_usages(),
         query("@read prefix").answers(&[Json(Vec::<QuotaUsage>::schema)]);
     /// Create or replace a quota
@@ -29,14 +29,14 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(QuotaSpec::schema);
     /// Read a quota's usage
     ///
-    /// Rights: Needs `read` in the `quota` block, or any right in a namespace that has this quota.
+    /// Rights: Needs `read` in the `quota` block, or any permission in a namespace that has this quota.
     ///
     /// - 404: The quota is unknown.
     Get "/v1/quota/usage/:quota" Read [InHandler] => quotas::read_usage(quota),
         query("@read").answers(&[Json(QuotaUsage::schema)]);
     /// Read a quota
     ///
-    /// Rights: Needs `read` in the `quota` block, or any right in a namespace that has this quota.
+    /// Rights: Needs `read` in the `quota` block, or any permission in a namespace that has this quota.
     ///
     /// - 404: The quota is unknown.
     Get "/v1/quota/:quota" Read [InHandler] => quotas::read(quota),

@@ -62,12 +62,12 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Vec::<ServiceRegistration>::schema)]);
     /// Read the results of an allocation's checks
     ///
-    /// The allocation's node answers, with the results by the id of the check.
+    /// The allocation's node responds, with the results by the id of the check.
     ///
     /// - 404: The allocation is unknown.
     Get "/v1/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => allocations::checks(alloc),
         query("namespace").answers(&[Json(Option::<BTreeMap<String, CheckStatus>>::schema)]);
-    /// Answers 404 for every other path below an allocation.
+    /// Returns 404 for every other path below an allocation.
     Get "/v1/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// List evaluations

@@ -42,7 +42,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// again. It stores nothing. Nomad does not have this endpoint.
     ///
     /// Rights: Only the jobs and volumes that the token may read are judged. A policy that reads `node` or `node_pool`
-    /// needs the right to read those.
+    /// needs the permission to read those.
     ///
     /// - 400: ACLs are off, or the policy could not be written as it is.
     Put "/v1/sentinel/policy/:policy/dry-run" Write [Cluster(Scope::Sentinel, SentinelSubmit)] => sentinel::dry_run(policy),

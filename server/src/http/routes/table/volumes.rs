@@ -29,7 +29,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace trust_id").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Create a host volume
     ///
-    /// The servers choose a node, whose plugin makes the directory. The volume is ready when the answer comes.
+    /// The servers choose a node, whose plugin makes the directory. The volume is ready when the response comes.
     ///
     /// Rights: Needs `host-volume-create` in the volume's namespace.
     ///
