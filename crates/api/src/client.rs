@@ -35,6 +35,8 @@ shape! {
     AllocTemplates {
         /// True if a change may still restart a task.
         "Pending" pending: bool,
+        /// True if a template cannot be rendered with the present data. Its task runs on with the former text.
+        "LacksData" lacks_data: bool,
     }
     /// The node whose identity is renewed.
     NodeIdentityRenewRequest like NodeMetaApplyRequest { "NodeID" node_id: String }

@@ -15,7 +15,7 @@ use crate::alloc::command::AllocCommand;
 use crate::alloc::registry::Listing;
 use crate::api::stats::history::Subject;
 use crate::api::{fs, stats};
-use crate::task::templates::inquiries::is_rolling;
+use crate::task::templates::inquiries::{Currency, is_rolling};
 
 fn find(responder: &Responder, id: &str) -> Result<Arc<Listing>, HttpAnswer> {
     fs::find(responder, id).map_err(|error| HttpAnswer::text(error.status, error.text))
@@ -172,8 +172,10 @@ pub(super) async fn templates(responder: &Responder, id: &str) -> HttpAnswer {
     let mut asked = Vec::new();
     for task in alloc.group().into_iter().flat_map(|group| &group.tasks) {
         if task.templates.iter().any(is_rolling) && may_run(&task.name) {
-            asked.push(responder.inquiries.is_current(alloc.id.to_string(), task.name.clone()));
+            asked.push(responder.inquiries.ask(alloc.id.to_string(), task.name.clone()));
         }
     }
-    HttpAnswer::json(&json!({"Pending": futures::future::join_all(asked).await.contains(&false)}))
+    let found = futures::future::join_all(asked).await;
+    let (pending, lacks_data) = (found.contains(&Currency::Pending), found.contains(&Currency::LacksData));
+    HttpAnswer::json(&json!({"Pending": pending, "LacksData": lacks_data}))
 }

@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::change_script::{Scripts, script_outcome};
-use super::inquiries::{self, Inbox, Reply, is_rolling};
+use super::inquiries::{self, Currency, Inbox, Reply, is_rolling};
 use super::pending::Pending;
 use super::render::{self, Occasion, Stage};
 use super::{DIGESTS, Fault, Templates, certificate};
@@ -158,7 +158,7 @@ impl Templates {
                     tell_at = None;
                     queue.push_back(Change::Missing(missing.clone()));
                 }
-                Some(reply) = inbox.next(self.is_rendered(&unsettled)) => self.catch_up(reply, &mut inbox, &mut unsettled).await,
+                Some(reply) = inbox.next(self.currency(&unsettled)) => self.catch_up(reply, &mut inbox, &mut unsettled).await,
                 () = self.subscription.changed() => self.unsettle(&mut unsettled),
                 () = self.remotes.changed() => self.unsettle(&mut unsettled),
                 () = sleep_until(next.unwrap_or(now)), if next.is_some() => {
@@ -203,15 +203,22 @@ impl Templates {
         dues.filter_map(|(change, template)| Some((*change)?.due(template, &self.site.settings))).min()
     }
 
-    /// True if no rolling template waits to be rendered, or for the first answer of a source.
-    fn is_rendered(&self, unsettled: &[Option<Debounce>]) -> bool {
-        (0..self.templates.len()).filter(|at| is_rolling(&self.templates[*at])).all(|at| {
+    /// Pending while a rolling template waits to be rendered, or for the first answer of a source.
+    fn currency(&self, unsettled: &[Option<Debounce>]) -> Currency {
+        let rolling = || (0..self.templates.len()).filter(|at| is_rolling(&self.templates[*at]));
+        let is_rendered = rolling().all(|at| {
             let ((queries, remotes), told, read) =
                 (&self.queries[at], self.subscription.told(), self.remotes.data());
             unsettled[at].is_none()
                 && queries.iter().all(|query| told.contains_key(query))
                 && remotes.iter().all(|remote| read.answers.contains_key(remote))
-        })
+        });
+        let lacks_data = |at| self.missing.get(&at).is_some_and(|names| !names.is_empty());
+        match is_rendered {
+            false => Currency::Pending,
+            true if rolling().any(lacks_data) => Currency::LacksData,
+            true => Currency::Current,
+        }
     }
 
     /// Takes in each change of the rolling templates' data up to now. The reply is dropped if Vault does not answer.
@@ -272,7 +279,7 @@ impl Templates {
         }
     }
 
-    /// Renders the templates that are due. As in Nomad, a render error fails the task.
+    /// Renders the templates that are due. As in Nomad, a render error fails the task, unless the template is rolling.
     async fn settle(
         &mut self,
         unsettled: &mut [Option<Debounce>],
@@ -296,6 +303,12 @@ impl Templates {
                     kept::write_or_warn(&self.site.dirs, DIGESTS, &self.written);
                 }
                 Ok(_) => {}
+                // Every allocation gets the same data at once, so failing would end them all without a turn.
+                Err(Fault::Permanent(why)) if is_rolling(template) => {
+                    let cause = why.rsplit_once("executing \"\" at ").map_or(&*why, |(_, cause)| cause);
+                    let lacking = format!("data that fits the template {}: {cause}", template.dest_path);
+                    self.missing.insert(at, BTreeSet::from([lacking]));
+                }
                 Err(Fault::Permanent(why)) => return Some(Change::Fail(why)),
                 Err(fault) => {
                     let super::Site { job, alloc, task, .. } = &*self.site;

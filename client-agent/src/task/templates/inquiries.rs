@@ -11,8 +11,19 @@ use tokio::sync::{mpsc, oneshot};
 pub(super) const LIMIT: Duration = Duration::from_secs(5);
 const QUEUED_MAX: usize = 16;
 
-/// It is sent if the task runs with the newest data, and dropped otherwise.
-pub(super) type Reply = oneshot::Sender<()>;
+/// What a task's rolling templates have made of their newest data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Currency {
+    /// The task runs with it.
+    Current,
+    /// A change may still restart the task.
+    Pending,
+    /// A template cannot be rendered with it, so the task runs on with the former text.
+    LacksData,
+}
+
+/// It is dropped while a change is pending.
+pub(super) type Reply = oneshot::Sender<Currency>;
 
 /// The running tasks with templates, by allocation and name.
 #[derive(Default)]
@@ -38,21 +49,23 @@ impl Inquiries {
         Inbox { new, waiting: Vec::new(), owes_restart: false }
     }
 
-    /// True if the task's rolling templates have rendered their newest data, and need no restart for it.
-    pub(crate) async fn is_current(&self, alloc: String, task: String) -> bool {
+    pub(crate) async fn ask(&self, alloc: String, task: String) -> Currency {
         let (reply, answer) = oneshot::channel();
         let is_asked = self.0.lock().get(&(alloc, task)).is_some_and(|inbox| inbox.try_send(reply).is_ok());
-        is_asked && matches!(tokio::time::timeout(LIMIT, answer).await, Ok(Ok(())))
+        if is_asked && let Ok(Ok(currency)) = tokio::time::timeout(LIMIT, answer).await {
+            return currency;
+        }
+        Currency::Pending
     }
 }
 
 impl Inbox {
     /// Answers the waiting inquiries if it can, and waits for a new one. Cancel-safe.
-    pub(super) fn next(&mut self, is_rendered: bool) -> impl Future<Output = Option<Reply>> {
+    pub(super) fn next(&mut self, currency: Currency) -> impl Future<Output = Option<Reply>> {
         self.waiting.retain(|reply| !self.owes_restart && !reply.is_closed());
-        for reply in self.waiting.extract_if(.., |_| is_rendered) {
+        for reply in self.waiting.extract_if(.., |_| currency != Currency::Pending) {
             // The caller may just have given up.
-            let _ = reply.send(());
+            let _ = reply.send(currency);
         }
         self.new.recv()
     }

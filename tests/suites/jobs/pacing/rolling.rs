@@ -95,6 +95,25 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     assert_eq!(site.gauge("nomad.attention.job", "restart").await, None);
 }
 
+#[tokio::test]
+async fn a_value_that_the_template_cannot_render_stops_no_task() {
+    let site = Site::start(1).await;
+    set(&site, "old").await;
+    let data = r#"data = "V={{ with nomadVar `nomad/jobs/web` }}{{ .v.Value }}{{ end }}""#;
+    let template = format!(r#"{data}, destination = "local/env", env = true, change_mode = "rolling""#);
+    let web = service("web").count(2).with(update("")).with_on_task(block("template", &template));
+    site.deploy(&web.runs(format!("echo $V >> {}; exec sleep 3600", site.file("starts")))).await;
+    site.put("/v1/var/nomad/jobs/web", json!({ "Items": { "other": "x" } })).await;
+    site.prints("job wait web", 1, "cannot be rendered with the present data").await;
+    await_events(&site, "<.v.Value>", 2).await;
+    let web = site.see("web").await;
+    assert_eq!((web.allocs.len(), web.live().len()), (2, 2));
+
+    set(&site, "new").await;
+    await_events(&site, "is healthy after its rolling restart", 2).await;
+    assert_eq!(site.words("starts"), ["old", "old", "new", "new"]);
+}
+
 /// `job wait` fails for a value that crashes the task, and succeeds right after the value is fixed.
 async fn wait_after_a_crash(rules: &str) {
     let site = Site::start(1).await;

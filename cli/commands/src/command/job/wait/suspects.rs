@@ -10,7 +10,7 @@ use api::explain::JobExplanation;
 use model::{ClientStatus, TaskRunState};
 use sorting::Inserted;
 
-use super::templates::is_current;
+use super::templates::templates_of;
 use crate::command::shared::alloc_target::fetch_alloc;
 use crate::console::Failure;
 use crate::http::ApiClient;
@@ -65,7 +65,7 @@ async fn will_try_again(client: &ApiClient, alloc: &Allocation) -> bool {
         Some(ClientStatus::Failed) => true,
         Some(ClientStatus::Running | ClientStatus::Pending) => {
             tasks.any(|(_, task)| task.state == TaskRunState::Pending && task.started_at.is_some())
-                || !is_current(&client.patient(false), &alloc.id).await
+                || templates_of(&client.patient(false), &alloc.id).await.pending
         }
         _ => false,
     }

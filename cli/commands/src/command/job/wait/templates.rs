@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use api::allocations::AllocStub;
 use api::client::AllocTemplates;
 use futures::future::join_all;
+use model::namespace::command_flag;
 use model::{ClientStatus, DesiredStatus, ErrorCode};
 
 use crate::console::Failure;
 use crate::http::{ApiClient, HttpError, path_segment};
-use crate::output::visible;
+use crate::output::{self, visible};
 
 const AT_ONCE: usize = 16;
 
@@ -20,7 +21,7 @@ pub(super) struct Nodes {
 }
 
 impl Nodes {
-    /// Leaves sentences in `waits` unless all allocations are current.
+    /// Leaves sentences in `waits` unless all allocations are current. Fails if one cannot become so.
     pub(super) async fn ask(
         &mut self,
         client: &ApiClient,
@@ -45,10 +46,20 @@ impl Nodes {
                 )
             });
             *waits = open.collect();
-            let answers = join_all(some.iter().map(|alloc| is_current(&client, &alloc.id))).await;
-            self.current
-                .extend(some.iter().zip(&answers).filter(|(_, is)| **is).map(|(alloc, _)| alloc.id.clone()));
-            if answers.contains(&false) {
+            let answers = join_all(some.iter().map(|alloc| templates_of(&client, &alloc.id))).await;
+            for (alloc, templates) in some.iter().zip(&answers).filter(|(_, templates)| !templates.pending) {
+                if templates.lacks_data {
+                    return Err(Failure::new(format!(
+                        "A template of {} cannot be rendered with the present data, so its task runs on with the former \
+                         values. Within ten seconds, `drover alloc status {}{}` says what is missing.",
+                        visible(&alloc.name),
+                        command_flag(&alloc.namespace),
+                        output::id(&alloc.id, false)
+                    )));
+                }
+                self.current.insert(alloc.id.clone());
+            }
+            if answers.iter().any(|templates| templates.pending) {
                 return Ok(());
             }
         }
@@ -57,12 +68,13 @@ impl Nodes {
     }
 }
 
-pub(super) async fn is_current(client: &ApiClient, alloc: &str) -> bool {
+pub(super) async fn templates_of(client: &ApiClient, alloc: &str) -> AllocTemplates {
     let path = format!("/v1/client/allocation/{}/templates", path_segment(alloc));
-    match client.get_typed::<AllocTemplates>(&path, &[]).await {
-        Ok((templates, _)) => !templates.pending,
+    let pending = match client.get_typed::<AllocTemplates>(&path, &[]).await {
+        Ok((templates, _)) => return templates,
         // Older servers and agents lack the route.
-        Err(HttpError::Status { code: 404 | 501, kind, .. }) => kind != ErrorCode::NoPathToNode,
-        Err(_) => false,
-    }
+        Err(HttpError::Status { code: 404 | 501, kind, .. }) => kind == ErrorCode::NoPathToNode,
+        Err(_) => true,
+    };
+    AllocTemplates { pending, lacks_data: false }
 }
