@@ -9,14 +9,8 @@ use model::Task;
 use model::job::{PropagationMode, Template};
 
 /// The beginnings of the attributes that Nomad's nodes may have and Drover's lack by default.
-const ATTRIBUTES: [&str; 6] = [
-    "driver.docker.bridge_ip",
-    "kernel.landlock",
-    "numa.",
-    "platform.",
-    "unique.advertise.address",
-    "unique.platform.",
-];
+const ATTRIBUTES: [&str; 5] =
+    ["kernel.landlock", "numa.", "platform.", "unique.advertise.address", "unique.platform."];
 
 /// Each obstacle with what to do about it.
 pub(super) fn of_job(job: &Job) -> Vec<String> {

@@ -3,6 +3,7 @@
 //! Traefik runs its files through Go's templates. No text of a user can have a brace, so none becomes an action.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use model::Node;
 use serde_json::{Map, Value, json};
@@ -13,6 +14,8 @@ use super::{Host, Route, Routes};
 const CLOSED: &str = "closed";
 /// The middleware that admits no address, and so responds with 403.
 const FORBIDDEN: &str = "forbidden";
+/// The middleware that admits every visitor whose own address is known.
+const NOT_RELAYED: &str = "not-relayed";
 /// Above that of every path, and below that of the CA's challenges.
 const AMBIGUOUS_PRIORITY: usize = 999;
 
@@ -22,9 +25,10 @@ impl Routes {
         format!("{}{}", host.replace('.', "_"), path.replace('/', "~").replace('.', "+"))
     }
 
-    /// The file for the proxy of this node.
-    pub fn for_traefik(&self, proxy: &Node, trusted_proxies: &[String]) -> Value {
-        let mut file = File { trusted_proxies, ..File::default() };
+    /// The file for the proxy of this node. `relay` is the address from which visitors seem to come whose own address
+    /// the proxy cannot see. No `allow=` admits it, although it may lie in a private range of the list.
+    pub fn for_traefik(&self, proxy: &Node, trusted_proxies: &[String], relay: Option<Ipv4Addr>) -> Value {
+        let mut file = File { trusted_proxies, relay, ..File::default() };
         // Traefik repeats only a request of which it has sent nothing.
         file.middlewares.insert("retry".to_owned(), json!({"retry": {"attempts": 3}}));
         file.services.insert(CLOSED.to_owned(), json!({"loadBalancer": {"passHostHeader": true}}));
@@ -81,9 +85,16 @@ fn ambiguous_paths(name: &str, host: &Host) -> Option<String> {
     Some(format!("Host(`{name}`) && PathRegexp(`(?i){early}|{upwards}`)"))
 }
 
+/// The ranges that cover every other address, because Traefik has no list of denials. Each flips one bit of `address`.
+fn all_but(address: Ipv4Addr) -> Vec<String> {
+    let beside = |bit: u32| format!("{}/{}", Ipv4Addr::from((address.to_bits() >> bit ^ 1) << bit), 32 - bit);
+    (0..32).map(beside).chain(["::/0".to_owned()]).collect()
+}
+
 #[derive(Default)]
 struct File<'a> {
     trusted_proxies: &'a [String],
+    relay: Option<Ipv4Addr>,
     routers: Map<String, Value>,
     middlewares: Map<String, Value>,
     services: Map<String, Value>,
@@ -114,6 +125,11 @@ impl<'a> File<'a> {
     fn middlewares(&mut self, router: &str, namespace: &str, route: &Route) -> Vec<String> {
         let mut names = Vec::new();
         if !route.options.allowed.is_empty() {
+            if let Some(relay) = self.relay {
+                let new = || json!({"ipAllowList": {"sourceRange": all_but(relay)}});
+                self.middlewares.entry(NOT_RELAYED).or_insert_with(new);
+                names.push(NOT_RELAYED.to_owned());
+            }
             let mut list = json!({"sourceRange": route.options.allowed});
             if !self.trusted_proxies.is_empty() {
                 list["ipStrategy"] = json!({"excludedIPs": self.trusted_proxies});

@@ -1,5 +1,7 @@
 //! Which job gets each host and path, and what closes a route.
 
+use std::net::Ipv4Addr;
+
 use catalog::routes::{Route, Routes, Rules};
 use model::node::NodeNetwork;
 use model::resources::AllocatedPort;
@@ -126,10 +128,30 @@ fn a_restriction_that_cannot_be_applied_closes_the_route() {
     ] {
         let mut site = Site::new();
         site.serve(&key("shop"), &["shop.test", tag]);
-        let file = site.routes(10).for_traefik(site.node(), &[]);
+        let file = site.routes(10).for_traefik(site.node(), &[], None);
         assert_eq!(file["http"]["routers"]["shop_test"]["service"], "closed", "{tag}");
         assert_eq!(site.routes(10).refusals["default"].len(), 1, "{tag}");
     }
+}
+
+#[test]
+fn no_list_of_addresses_admits_a_visitor_whom_docker_has_relayed() {
+    let mut site = Site::new();
+    site.serve(&key("shop"), &["shop.test", "shop.test/admin allow=172.16.0.0/12"]);
+    let relay = Ipv4Addr::new(172, 17, 0, 1);
+    let file = site.routes(10).for_traefik(site.node(), &[], Some(relay))["http"].take();
+    assert_eq!(file["routers"]["shop_test"]["middlewares"], serde_json::json!(["retry"]));
+    let first = file["routers"]["shop_test~admin"]["middlewares"][0].as_str().unwrap();
+    let ranges = file["middlewares"][first]["ipAllowList"]["sourceRange"].as_array().unwrap();
+    let admits = |visitor: u32| {
+        let mut ipv4 = ranges.iter().filter_map(|range| {
+            let (address, bits) = range.as_str()?.split_once('/')?;
+            Some((address.parse::<Ipv4Addr>().ok()?.to_bits(), 32 - bits.parse::<u32>().ok()?))
+        });
+        ipv4.any(|(network, shift)| network == visitor >> shift << shift)
+    };
+    assert!(!admits(relay.to_bits()));
+    assert!((0..32).all(|bit| admits(relay.to_bits() ^ 1 << bit)) && admits(0) && admits(u32::MAX));
 }
 
 #[test]
@@ -169,7 +191,7 @@ fn a_path_that_an_application_may_read_as_a_restricted_one_is_forbidden() {
     let mut site = Site::new();
     site.serve(&key("shop"), &["shop.test", "shop.test/a/admin password=logins/staff"]);
     site.serve(&key("open"), &["open.test", "open.test/api"]);
-    let routers = &site.routes(10).for_traefik(site.node(), &[])["http"]["routers"];
+    let routers = &site.routes(10).for_traefik(site.node(), &[], None)["http"]["routers"];
     assert!(routers["open_test~~"].is_null());
     let pattern =
         regex::Regex::new(routers["shop_test~~"]["rule"].as_str().unwrap().split('`').nth(3).unwrap())
@@ -238,7 +260,7 @@ fn the_limit_for_all_costs_only_the_namespaces_with_the_most_hosts() {
 fn no_tag_of_another_namespace_changes_a_route_or_puts_an_action_into_the_file() {
     let mut site = Site::new();
     site.serve(&key("shop"), &["shop.test password=logins/staff"]);
-    let before = site.routes(500).for_traefik(site.node(), &[]);
+    let before = site.routes(500).for_traefik(site.node(), &[], None);
     let mut tags = Vec::new();
     for host in ["shop.test", "SHOP.test", "shop_test", "x.a.test", "closed", "x.a.test`) || Host(`shop.test"]
     {
@@ -251,7 +273,7 @@ fn no_tag_of_another_namespace_changes_a_route_or_puts_an_action_into_the_file()
         }
     }
     site.serve(&JobKey::new("a", "{{.}}"), &Vec::from_iter(tags.iter().map(String::as_str)));
-    let after = site.routes(500).for_traefik(site.node(), &[]);
+    let after = site.routes(500).for_traefik(site.node(), &[], None);
     assert!(!after.to_string().contains("{{"));
     for (section, entries) in before["http"].as_object().unwrap() {
         for (name, entry) in entries.as_object().unwrap() {

@@ -1,6 +1,7 @@
 //! The Docker network for `mode = "bridge"`: the default one, or the one that the operator configures.
 
 use std::collections::HashMap;
+use std::net::Ipv4Addr;
 
 use bollard::errors::Error;
 use bollard::models::{Ipam, IpamConfig, NetworkCreateRequest};
@@ -17,6 +18,17 @@ const DEFAULT_NETWORK: &str = "default";
 const DEVICE: &str = "com.docker.network.bridge.name";
 /// The option that says whether the engine translates the addresses of packets that leave a network.
 const MASQUERADE: &str = "com.docker.network.bridge.enable_ip_masquerade";
+
+/// The machine's own address in Docker's default network. After its first start, Docker names only the subnet.
+pub(super) async fn default_gateway(client: &bollard::Docker) -> Option<Ipv4Addr> {
+    let network = client.inspect_network("bridge", None::<InspectNetworkOptions>).await.ok()?;
+    network.ipam?.config?.iter().find_map(|range| {
+        match gateway(range.subnet.as_ref()?, range.gateway.as_deref().unwrap_or_default())? {
+            IpNet::V4(own) => Some(own.addr()),
+            IpNet::V6(_) => None,
+        }
+    })
+}
 
 /// Ensures that the network exists and returns its name.
 pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> Result<String, Error> {

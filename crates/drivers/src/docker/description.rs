@@ -1,6 +1,7 @@
 //! What an engine says about itself. It is asked seldom, because Podman searches the machine's packages for each answer.
 
 use std::io::ErrorKind;
+use std::net::Ipv4Addr;
 use std::os::unix::net::UnixDatagram;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +20,8 @@ const PODMAN_LIFETIME: Duration = Duration::from_secs(300);
 pub(super) struct Description {
     pub(super) version: String,
     pub(super) info: SystemInfo,
+    /// `None` for Podman.
+    pub(super) bridge_ip: Option<Ipv4Addr>,
     asked_at: Instant,
 }
 
@@ -81,7 +84,9 @@ impl Docker {
         let info = client.info().await?;
         let data_dirs = super::data_dirs::of(&info).await;
         *self.data_dirs.lock() = data_dirs;
-        let description = Arc::new(Description { version, info, asked_at: Instant::now() });
+        let bridge_ip =
+            if self.settings.is_podman { None } else { super::bridge::default_gateway(&client).await };
+        let description = Arc::new(Description { version, info, bridge_ip, asked_at: Instant::now() });
         *self.description.lock() = Some(Arc::clone(&description));
         Ok(description)
     }
@@ -97,18 +102,20 @@ mod tests {
 
     #[tokio::test]
     async fn an_idle_engine_describes_itself_once_and_podman_is_not_woken() {
-        for (is_podman, pings) in [(false, 2), (true, 0)] {
+        for (is_podman, described, pings) in
+            [(false, &["version", "info", "bridge"][..], 2), (true, &["version", "info"], 0)]
+        {
             let engine = MockEngine::start(json!({}));
             let driver = engine.driver(is_podman, json!({}));
             for _ in 0..3 {
                 assert!(driver.fingerprint(0).await.healthy);
             }
-            assert_eq!(engine.requests(), [vec!["version", "info"], vec!["_ping"; pings]].concat());
+            assert_eq!(engine.requests(), [described, &vec!["_ping"; pings]].concat());
             tokio::time::pause();
             tokio::time::advance(PODMAN_LIFETIME).await;
             tokio::time::resume();
             assert!(driver.fingerprint(0).await.healthy);
-            assert_eq!(engine.requests(), ["version", "info"]);
+            assert_eq!(engine.requests(), described);
         }
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bollard::errors::Error;
 use model::node::DriverInfo;
+use model::node::addresses::DOCKER_BRIDGE_ATTRIBUTE;
 use sorting::SliceOrder;
 
 use super::description::Description;
@@ -61,6 +62,7 @@ async fn ask(docker: &Docker) -> Result<BTreeMap<String, String>, Error> {
     for plugin in BRIDGE_PLUGINS {
         attributes.insert(format!("plugins.cni.version.{plugin}"), PLUGIN_VERSION.to_owned());
     }
+    attributes.extend(description.bridge_ip.map(|ip| (DOCKER_BRIDGE_ATTRIBUTE.to_owned(), ip.to_string())));
     if shifts_users {
         attributes.insert(format!("driver.{NAME}.userns"), "true".to_owned());
     }
@@ -81,6 +83,13 @@ mod tests {
     use super::super::mock_engine::MockEngine;
     use super::*;
     use crate::Driver;
+
+    #[tokio::test]
+    async fn the_bridges_address_is_known_also_if_docker_names_no_gateway() {
+        let engine = MockEngine::start(json!({}));
+        let driver = engine.driver(false, json!({}));
+        assert_eq!(driver.fingerprint(0).await.attributes[DOCKER_BRIDGE_ATTRIBUTE], "10.9.0.1");
+    }
 
     #[tokio::test]
     async fn a_podman_that_has_answered_once_gets_the_long_wait_every_time() {

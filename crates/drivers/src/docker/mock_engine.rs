@@ -87,6 +87,10 @@ async fn answer(stream: UnixStream, info: &Value, requests: &Mutex<Vec<String>>)
         "_ping" => ("200 OK", "OK".to_owned()),
         "version" => ("200 OK", json!({"Version": "29.0.0"}).to_string()),
         "info" => ("200 OK", info.to_string()),
+        "bridge" => (
+            "200 OK",
+            json!({"IPAM": {"Config": [{"Subnet": "fd00::/64"}, {"Subnet": "10.9.0.0/16"}]}}).to_string(),
+        ),
         _ => ("404 Not Found", json!({"message": "page not found"}).to_string()),
     };
     let text =

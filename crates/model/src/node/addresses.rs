@@ -9,6 +9,8 @@ use crate::resources::ports::DEFAULT_HOST_NETWORK;
 pub const PUBLIC_HOST_NETWORK: &str = "public";
 /// The attribute with the global IPv6 address that the device of the host network `public` has beside its IPv4 address.
 pub const PUBLIC_IPV6_ATTRIBUTE: &str = "unique.network.public-ipv6";
+/// The attribute with the machine's own address in Docker's default network.
+pub const DOCKER_BRIDGE_ATTRIBUTE: &str = "driver.docker.bridge_ip";
 /// The attribute that lists the network modes whose bridge has only IPv4, on a node that needs IPv6.
 pub const IPV4_ONLY_ATTRIBUTE: &str = "drover.ipv4_only_networks";
 /// The device that the agent makes for the ports of tasks, on a machine without a private address.

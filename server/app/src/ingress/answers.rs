@@ -3,6 +3,7 @@
 //! A node keeps its last answer when it gets an error. So a missing variable takes no route from a running proxy.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use acl::{Capability, Rights};
 use api::ingress::InvalidAllowList;
@@ -11,12 +12,16 @@ use model::ingress::{
     self, ALLOW, ASSIGNMENT_PART, Assignment, CERTIFICATES, CERTIFICATES_PART, Host, NAMESPACE, ORDERS,
     REPORTS, ROUTES_PART, Route, SETTINGS, Settings, Unused, path_of,
 };
+use model::node::addresses::{DOCKER_BRIDGE_ATTRIBUTE, PUBLIC_IPV6_ATTRIBUTE};
 use model::{Allocation, Node};
 use serde_json::{Value, json};
 use state::State;
 
 use super::{Proxy, Site, digest, has_old_client, proxies};
 use crate::Ingress;
+
+/// For a node whose Docker daemon has not described its default network.
+const USUAL_DOCKER_BRIDGE: Ipv4Addr = Ipv4Addr::new(172, 17, 0, 1);
 
 #[derive(Debug, thiserror::Error)]
 pub enum NoAnswer {
@@ -39,7 +44,10 @@ impl Ingress<'_> {
     pub fn digest(self, state: &State, asker: Option<&Allocation>, rights: &Rights, part: &str) -> u64 {
         let Ok((site, settings, node)) = self.asked(state, asker, rights) else { return 0 };
         match part {
-            ROUTES_PART => digest((site.routes_digest, node.machine(), settings)),
+            ROUTES_PART => {
+                let relay = asker.and_then(|proxy| relay_of(proxy, node));
+                digest((site.routes_digest, node.machine(), settings, relay))
+            }
             CERTIFICATES_PART => digest(Vec::from_iter(site.served().map(|held| held.digest))),
             _ => {
                 let reporters = Vec::from_iter(site.stored.reports.keys());
@@ -68,7 +76,10 @@ impl Ingress<'_> {
     ) -> Result<Value, NoAnswer> {
         let (site, settings, node) = self.asked(state, asker, rights)?;
         match part {
-            ROUTES_PART => Ok(site.routes.for_traefik(node, &settings.trusted_proxies).to_string().into()),
+            ROUTES_PART => {
+                let relay = asker.and_then(|proxy| relay_of(proxy, node));
+                Ok(site.routes.for_traefik(node, &settings.trusted_proxies, relay).to_string().into())
+            }
             CERTIFICATES_PART => Ok(site.certificates_file().to_string().into()),
             ASSIGNMENT_PART => Ok(json!(site.assignment(state, node, settings))),
             _ => Err(NoAnswer::Part),
@@ -90,6 +101,16 @@ impl Ingress<'_> {
         let settings = site.stored.settings.clone().ok_or(NoAnswer::Missing(SETTINGS))?;
         Ok((site, settings, node))
     }
+}
+
+/// Docker's userland proxy carries IPv6 connections to a container, and the container sees the bridge's address.
+fn relay_of(proxy: &Allocation, node: &Node) -> Option<Ipv4Addr> {
+    let group = proxy.group()?;
+    let is_relayed = group.meta.get(proto::PUBLIC_IPV6_KEY).is_some_and(|value| value == "true")
+        && group.tasks.first()?.driver == "docker"
+        && node.attributes.contains_key(PUBLIC_IPV6_ATTRIBUTE);
+    let named = node.attributes.get(DOCKER_BRIDGE_ATTRIBUTE).and_then(|address| address.parse().ok());
+    is_relayed.then(|| named.unwrap_or(USUAL_DOCKER_BRIDGE))
 }
 
 impl Site {
