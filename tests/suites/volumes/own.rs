@@ -131,12 +131,31 @@ fn a_fresh_directory_does_not_pass_for_the_data() {
     }
     let dir = directory(&agent, "default/own/data");
     fs::remove_dir_all(&dir).unwrap();
+    // The running task would go on writing to the directory that is gone.
+    let node = agent.get("/v1/nodes")[0]["ID"].as_str().unwrap().to_owned();
+    let refusal = agent.run(&["node", "repair", "-volume", "default/own/data", &node]).failed(1);
+    assert!(refusal.contains("`drover alloc restart ") && !dir.exists(), "{refusal}");
     restart(&agent, "own");
     confirm(&agent, "default/own/data");
     await_rows(&dir, "own\n");
     eventually("the end of the fault", || {
         !agent.run(&["operator", "attention"]).text().contains("volume missing")
     });
+}
+
+#[test]
+fn job_stop_returns_when_nothing_writes_the_volumes_any_more() {
+    if !can("unshare --mount true") {
+        return;
+    }
+    let agent = Agent::with_node(&["-dev"], "");
+    for (id, flags) in [("kept", &["job", "stop"][..]), ("purged", &["job", "stop", "-purge"])] {
+        submit(&agent, id, BRINGS, &format!("shutdown_delay = \"3s\"\n{EXEC}"));
+        await_rows(&directory(&agent, &format!("default/{id}/data")), &format!("{id}\n"));
+        let alloc = agent.get(&format!("/v1/job/{id}/allocations"))[0]["ID"].as_str().unwrap().to_owned();
+        agent.run(&[flags, &[id]].concat()).ok();
+        assert_eq!(agent.get(&format!("/v1/allocation/{alloc}"))["ClientStatus"], "complete", "{id}");
+    }
 }
 
 /// An image with busybox whose user is `app`, which the machine does not have.

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use model::namespace::command_flag;
 use model::node::call_back::{Arrival, PORTS_MAX};
+use model::{Allocation, TaskRunState};
 use serde::Deserialize;
 
 use super::HttpAnswer;
@@ -72,7 +74,20 @@ pub(super) async fn call(body: &[u8]) -> HttpAnswer {
 /// `PUT /v1/client/repair`
 pub(super) async fn repair(responder: &Responder, body: &[u8]) -> HttpAnswer {
     let asked: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-    let repaired = match asked["Volume"].as_str().unwrap_or_default() {
+    let volume = asked["Volume"].as_str().unwrap_or_default();
+    // The task may have the last copy of the data in its memory, so the agent does not restart it unasked.
+    if let Some(alloc) = running_with(responder, volume)
+        && responder.volumes.has_lost_its_directory(volume).await
+    {
+        let restart = format!("drover alloc restart {}{}", command_flag(&alloc.namespace), alloc.id.short());
+        let text = format!(
+            "{} still runs with the volume's former directory, and would go on writing there. Save what it holds, run \
+             `{restart}`, and repeat this command",
+            alloc.name
+        );
+        return HttpAnswer::text(400, text);
+    }
+    let repaired = match volume {
         "" => responder.damaged_files.repair(&responder.volumes).await,
         name => responder.volumes.confirm(name).await.map(|()| Vec::new()),
     };
@@ -80,4 +95,26 @@ pub(super) async fn repair(responder: &Responder, body: &[u8]) -> HttpAnswer {
         Ok(files) => HttpAnswer::json(&serde_json::json!({ "Files": files })),
         Err(error) => HttpAnswer::text(500, error),
     }
+}
+
+/// An allocation with a running task that has mounted this host volume.
+fn running_with(responder: &Responder, volume: &str) -> Option<Arc<Allocation>> {
+    responder.registry.all().into_iter().find_map(|(_, listing)| {
+        let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow());
+        let group = alloc.group()?;
+        let is_the_volume = |label: &String| {
+            group
+                .volumes
+                .get(label)
+                .is_some_and(|request| request.source_of(alloc.index().unwrap_or(0)) == volume)
+        };
+        let is_using = group.tasks.iter().any(|task| {
+            task.volume_mounts.iter().any(|mount| is_the_volume(&mount.volume))
+                && update
+                    .task_states
+                    .get(&task.name)
+                    .is_some_and(|state| state.state == TaskRunState::Running)
+        });
+        (is_using && alloc.mounts(volume)).then(|| Arc::clone(&alloc))
+    })
 }

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use model::Allocation;
 use model::node::DynamicVolume;
 use model::node::volume::MKDIR;
+use model::{Allocation, Node};
 use workdir::DirIdentity;
 
 use super::{Volumes, mkdir};
@@ -63,14 +63,20 @@ impl Volumes {
         Complaint { volumes: Arc::clone(self), sentence }
     }
 
+    /// True if the directory that running tasks have mounted is gone, or no longer at the volume's path.
+    pub(crate) async fn has_lost_its_directory(&self, name: &str) -> bool {
+        let Some(path) = path_of(&self.node.now(), name).map(Path::to_owned) else { return false };
+        match look(path).await {
+            Ok((identity, _)) => self.directories.lock().has_seen_other(name, &identity),
+            Err(error) => error.kind() == io::ErrorKind::NotFound,
+        }
+    }
+
     /// Takes the volume's directory as it is now, and makes an empty one if it is gone.
     pub(crate) async fn confirm(&self, name: &str) -> Result<(), String> {
         let _unchanging = self.records.lock().await;
         let node = self.node.now();
-        let offered = node.host_volumes.get(name).map(|volume| volume.path.as_str());
-        let path =
-            offered.or_else(|| node.missing_volumes().find(|(own, _)| *own == name).map(|(_, path)| path));
-        let path = Path::new(path.ok_or_else(|| format!("the node has no host volume {name:?}"))?);
+        let path = path_of(&node, name).ok_or_else(|| format!("the node has no host volume {name:?}"))?;
         let failed = |error: io::Error| format!("{}: {error}", path.display());
         if !runtime::blocking::in_place(|| path.try_exists()).map_err(failed)? {
             match node.dynamic_volumes.get(name).filter(|volume| volume.plugin_id == MKDIR) {
@@ -133,6 +139,13 @@ impl Drop for Complaint {
         self.volumes.complaints.lock().retain(|other| !Arc::ptr_eq(other, &self.sentence));
         self.volumes.node.volumes_in_doubt.notify_one();
     }
+}
+
+/// The directory of a volume, whether the node offers it or misses it.
+fn path_of<'a>(node: &'a Node, name: &str) -> Option<&'a Path> {
+    let offered = node.host_volumes.get(name).map(|volume| volume.path.as_str());
+    let missing = || node.missing_volumes().find(|(own, _)| *own == name).map(|(_, path)| path);
+    offered.or_else(missing).map(Path::new)
 }
 
 /// The directory's identity, and whether it is empty.

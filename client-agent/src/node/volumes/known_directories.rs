@@ -65,6 +65,11 @@ impl KnownDirectories {
         self.put(volume, None)
     }
 
+    /// True if the last task that started with the volume got another directory than this one.
+    pub(super) fn has_seen_other(&self, volume: &str, identity: &DirIdentity) -> bool {
+        self.by_volume.get(volume).is_some_and(|seen| !seen.identity.matches(identity))
+    }
+
     pub(super) fn is_guarded(&self, volume: &str) -> bool {
         self.by_volume.get(volume).is_some_and(|seen| seen.is_guarded)
     }

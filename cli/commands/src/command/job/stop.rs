@@ -1,6 +1,7 @@
 //! `job stop`: stop running jobs.
 
 mod children;
+mod writers;
 
 use crate::args::General;
 use crate::command::print_failure;
@@ -39,6 +40,7 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("stop", "Stop running jobs", run)
         .usage("[options] <job>...")
+        .note("If a job has volumes, the command returns only when its tasks have ended, unless you give -detach.")
         .example("-purge web")
         .arity(Arity::at_least(1, "This command takes at least one argument: <job>"))
         .alias("stop")
@@ -91,6 +93,7 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
     let query = query(args);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let error_prefix = format!("Error deregistering job with id {} err", crate::output::visible(&stub.id));
+    let waits = !args.detach && writers::has_volumes(&client, &path).await;
     let (answer, _) = client
         .delete::<DeregisterResponse>(&path, &borrowed(&query))
         .await
@@ -107,7 +110,11 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
         console.line(&answer.eval_id);
         return Ok(0);
     }
-    monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
+    let status = monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await?;
+    if waits {
+        writers::until_ended(&client, console, &path).await?;
+    }
+    Ok(status)
 }
 
 fn query(args: &JobStop) -> Vec<(&'static str, String)> {
