@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use model::{DeploymentStatus, Job, JobType};
-use state::{Round, State};
+use state::{Round, Rule, State};
 
 use super::{Policy, events};
 
@@ -70,7 +70,11 @@ impl<'a> Survey<'a> {
             .then_some(Pause::Restored)
             .or(is_deploying.then_some(Pause::Deploying))
             .or(job.hold.is_some().then_some(Pause::Waiting))
-            .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed));
+            .or_else(|| {
+                let would_deploy =
+                    !state.has_rule(Rule::ScalingKeepsFailure) && has_failed_update(state, job);
+                would_deploy.then_some(Pause::UpdateFailed)
+            });
         Survey {
             state,
             job,

@@ -45,6 +45,17 @@ fn scaling_after_a_failure_changes_only_the_count() {
 }
 
 #[test]
+fn the_autoscaler_goes_on_after_a_failure_with_the_stable_version() {
+    let mut story = Script::with_ports(2);
+    story.deploy("web count=2 checked autoscale");
+    story.run("web count=2 checked autoscale release=1 run=deaf deadline=10");
+    let before = story.until("web", "the failure", |web| web.deployment(1) == "failed").healthy(0).len();
+    story.steps("load web 4, wait 20");
+    let web = story.see("web");
+    assert_eq!((web.live().len(), web.healthy(0).len(), web.deployment(2)), (4, before + 2, ""), "{web:?}");
+}
+
+#[test]
 fn a_lower_count_mends_a_first_version_that_has_only_lacked_room() {
     let mut story = Script::with_ports(2);
     story.run("web count=3 distinct_hosts deadline=10");
