@@ -97,6 +97,9 @@ def query_runs_out_of_memory(shop):
     line = "drover alloc exec -job -group web -task web shop psql -v ON_ERROR_STOP=1"
     assert shop.attempt(line, "SELECT length(repeat('x', 900000000))").returncode, "the query has fitted"
     yield
+    # A kill for memory stays listed for an hour.
+    shop.await_output("drover operator attention -json", "out of memory")
+    shop.sh("drover job acknowledge shop")
 
 
 @accident()
@@ -105,6 +108,9 @@ def connections_leak(shop):
     leaker = shop.sh(f"{inside} perl -MIO::Socket -MPOSIX -", f"print($_), exit if $_ = fork; {DETACH} {LEAK}")
     yield
     shop.sh(f"{inside} sh -c 'kill {leaker}'")
+    # The connections may have taken PostgreSQL over its memory.
+    if "out of memory" in shop.sh("drover operator attention -json || true"):
+        shop.sh("drover job acknowledge shop")
 
 
 @accident()
