@@ -7,6 +7,7 @@ mod fifth;
 mod fourth;
 mod later;
 mod replay;
+mod sixth;
 mod third;
 mod write;
 
@@ -92,6 +93,9 @@ async fn open(fixture: &Path) {
     }
     if expected.get(fifth::MARK).is_some() {
         found[fifth::MARK] = fifth::contents(&cluster).await;
+    }
+    if expected.get(sixth::MARK).is_some() {
+        found[sixth::MARK] = sixth::contents(&cluster).await;
     }
     for (what, wanted) in expected.as_object().unwrap() {
         assert_eq!(&found[what], wanted, "{name}: {what}");
