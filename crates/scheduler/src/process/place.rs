@@ -102,20 +102,13 @@ impl<'a> PlanBuilder<'a> {
             let (as_before, wanted): (Vec<_>, Vec<_>) =
                 changes.wanted().cloned().partition(|request| request.older_version.is_some());
             let placed = self.plan.placements.len();
-            self.place_as_before(job, changes, as_before, &stopped);
+            found_none.extend(self.place_as_before(job, changes, as_before, &stopped));
             stack.reserve(&self.plan, placed);
             let Some(group) = job.group(&changes.name) else { continue };
             // The nodes of the allocations that stay have to be read too.
             stack.enter_group(group, wanted.len().max(group.count.unsigned_abs() as usize));
             for wanted in wanted {
-                let replaced = self.replaced(&wanted);
-                match replaced.and_then(|id| self.stuck.get(&id).copied()) {
-                    Some(refused) => self.note_refused(changes, &wanted, refused),
-                    None => {
-                        let found = self.place(&mut stack, group, changes, wanted);
-                        found_none.extend(replaced.zip(found.err()));
-                    }
-                }
+                found_none.extend(self.place_unless_stuck(&mut stack, group, changes, wanted));
             }
             if let Some(metric) = stack.placed() {
                 self.eval.placed_metrics.insert(changes.name.clone(), Box::new(metric));
@@ -134,15 +127,15 @@ impl<'a> PlanBuilder<'a> {
         found_none
     }
 
-    /// Places the allocations of older job versions.
+    /// Places the allocations of older job versions. Returns the same as [`Self::place_once`].
     fn place_as_before(
         &mut self,
         job: &Job,
         changes: &mut GroupChanges,
         mut wanted: Vec<PlacementRequest>,
         stopped: &[AllocId],
-    ) {
-        let state = self.state;
+    ) -> Vec<(AllocId, Refused)> {
+        let (state, mut found_none) = (self.state, Vec::new());
         wanted.order_by_key(|wanted| wanted.older_version);
         for same_version in wanted.chunk_by(|one, next| one.older_version == next.older_version) {
             let version = same_version[0].older_version.unwrap_or(job.version);
@@ -152,14 +145,31 @@ impl<'a> PlanBuilder<'a> {
             stack.reserve(&self.plan, 0);
             stack.enter_group(group, same_version.len());
             for wanted in same_version {
-                // `place` records a failure. The predecessor is gone either way.
-                let _ = self.place(&mut stack, group, changes, wanted.clone());
+                found_none.extend(self.place_unless_stuck(&mut stack, group, changes, wanted.clone()));
             }
             if let Some(metric) = stack.leave_group() {
                 self.eval.failed_tg_allocs.insert(changes.name.clone(), Box::new(metric));
                 self.older_version_waits = true;
             }
         }
+        found_none
+    }
+
+    /// Returns the allocation that stays after all because its replacement fails, although this pass has counted on its
+    /// resources.
+    fn place_unless_stuck(
+        &mut self,
+        stack: &mut Stack<'a>,
+        group: &TaskGroup,
+        changes: &mut GroupChanges,
+        wanted: PlacementRequest,
+    ) -> Option<(AllocId, Refused)> {
+        let replaced = self.replaced(&wanted);
+        if let Some(refused) = replaced.and_then(|id| self.stuck.get(&id).copied()) {
+            self.note_refused(changes, &wanted, refused);
+            return None;
+        }
+        replaced.zip(self.place(stack, group, changes, wanted).err())
     }
 
     fn place(

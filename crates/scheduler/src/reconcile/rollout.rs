@@ -52,6 +52,17 @@ impl<'a> Outset<'a> {
         self.input.deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id)
     }
 
+    /// True if the allocation has followed one that its failed deployment never saw healthy. It belongs to no
+    /// deployment, but the update is still the reason if its place does not serve.
+    pub(crate) fn inherits_failure(&self, alloc: &Allocation) -> bool {
+        let before =
+            |own: &Allocation| self.input.state.alloc(own.previous_allocation).map(|before| &**before);
+        self.stored_gate == Gate::Failed
+            && std::iter::successors(Some(alloc), |own| before(own))
+                .take_while(|own| own.is_of(self.job) && own.verdict() != Some(true))
+                .any(|own| self.owns(own))
+    }
+
     /// True if this evaluation has found no node for the place. A reader goes by the last evaluation.
     pub(crate) fn finds_no_room(&self, index: u64) -> bool {
         match self.input.eval {

@@ -240,6 +240,10 @@ impl Tx<'_> {
             live.iter().filter(|alloc| alloc.is_kept_beyond_count() && self.state.pin_of(alloc).is_some())
         {
             let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
+            // A higher count after a failure adds allocations of the stable version, beyond that version's own count.
+            if self.has_rule(Rule::ScalingKeepsFailure) && alloc.index() < Some(count) {
+                continue;
+            }
             let indexes = indexes.entry(&alloc.task_group).or_insert(0..count);
             let mut names = indexes.map(|index| alloc_name(&job.id, &alloc.task_group, index));
             let Some(free) = names.find(|name| !taken.contains(name)) else { continue };

@@ -112,7 +112,9 @@ impl Checker {
             };
             let is_member = |other: &Allocation| {
                 !removed.contains(&other.id)
-                    && (is_wanted(other) || super::has_failed(other) || other.is_held())
+                    && (is_wanted(other)
+                        || super::has_failed(other)
+                        || other.is_held() && keeps_its_place(state, other))
                     && other.job_create_index == job.create_index
             };
             let names = |holds: &dyn Fn(&Allocation) -> bool| {
@@ -245,6 +247,13 @@ impl Ledger {
 fn has_namesake(state: &State, alloc: &Allocation) -> bool {
     let mut others = allocs_of(state, alloc.job_key()).filter(|other| other.id != alloc.id);
     others.any(|other| place(other) == place(alloc) && is_wanted(other) && !is_canary(other))
+}
+
+/// False once a lower count has removed the place of this stopped allocation, even if a higher one has followed.
+fn keeps_its_place(state: &State, alloc: &Allocation) -> bool {
+    let versions = state.job_versions(&alloc.job_key());
+    let mut later = versions.iter().filter(|job| job.job_modify_index > alloc.alloc_modify_index);
+    !later.any(|job| is_surplus(job, alloc))
 }
 
 fn will_surge(job: &Job, alloc: &Allocation) -> bool {

@@ -44,12 +44,13 @@ impl Checker {
         };
         let mut holders = live().chain(group_of(state, alloc).filter(|other| is_removed_now(other)));
         // The end of a surge is a stop that only waits for its evaluation, and so is `alloc stop` on a node that gets no
-        // other allocation of the system job. Such a turn no longer takes a member away.
+        // other allocation of the system job, or of a canary. Such a turn no longer takes a member away.
         let has_no_place = |other: &Allocation| {
             super::on_every_node(job) && state.node(other.node_id).is_some_and(|node| node.drain.is_some())
         };
         let is_relieved = |other: &Allocation| {
-            (other.surges() || has_no_place(other)) && other.desired_transition.should_migrate()
+            (other.surges() || has_no_place(other) || super::is_canary(other))
+                && other.desired_transition.should_migrate()
         };
         let has_turn =
             |other: &&Allocation| other.restart().granted > other.restart().judged && !is_relieved(other);

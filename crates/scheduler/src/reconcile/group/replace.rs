@@ -36,7 +36,11 @@ impl<'a> GroupReconciler<'a> {
         }
         let places_new = place.request().is_some_and(|wanted| wanted.older_version.is_none());
         // An update in place must not free the place of a version that has just gone wrong.
-        let answers_for = |alloc: &Allocation| self.outset.owns(alloc) || self.in_place.contains(&alloc.id);
+        let answers_for = |alloc: &Allocation| {
+            self.outset.owns(alloc)
+                || self.in_place.contains(&alloc.id)
+                || self.outset.inherits_failure(alloc)
+        };
         // Until a node that has returned reports, nothing is known to work where its allocation's stand-in has ended.
         let has_lost_stand_in =
             matches!(occupant, Occupant::Awaited(alloc) if !alloc.next_allocation.is_nil());
@@ -95,12 +99,7 @@ impl<'a> GroupReconciler<'a> {
             {
                 held
             }
-            Occupant::Vacated(alloc) => {
-                let mut wanted = self.successor(at, alloc);
-                // Only the version that is kept after a restore is known to read the data that this one has left.
-                wanted.older_version = self.outset.job.kept_version().or(wanted.older_version);
-                Course::starts(wanted)
-            }
+            Occupant::Vacated(alloc) => Course::starts(self.successor_on_left_data(at, alloc)),
             Occupant::Empty if role == Role::Canary || at.gate.fills() => {
                 Course::starts(PlacementRequest { index: at.index, ..PlacementRequest::default() })
             }
@@ -200,7 +199,7 @@ impl<'a> GroupReconciler<'a> {
             }
         };
         let rescheduled = Some(Rescheduled { time_ns: now_ns, delay_ns });
-        Course::starts(PlacementRequest { rescheduled, ..self.successor(at, alloc) })
+        Course::starts(PlacementRequest { rescheduled, ..self.successor_on_left_data(at, alloc) })
     }
 
     fn reschedule(&mut self, at: Vacancy, alloc: &Allocation) -> Course {
@@ -277,6 +276,13 @@ impl<'a> GroupReconciler<'a> {
             urgency: Urgency::Replacement,
             ..PlacementRequest::default()
         }
+    }
+
+    /// For an allocation that is gone or out of reach. A newer one may have written its data since a restored backup, and
+    /// only the version that is kept after the restore is known to read that.
+    fn successor_on_left_data(&self, at: Vacancy, alloc: &Allocation) -> PlacementRequest {
+        let wanted = self.successor(at, alloc);
+        PlacementRequest { older_version: self.outset.job.kept_version().or(wanted.older_version), ..wanted }
     }
 
     /// The allocation's version, if that is an older one.
