@@ -182,7 +182,7 @@ async fn an_inquiry_polls_the_secrets_of_rolling_templates_and_makes_no_lease() 
     server.until(id, ClientStatus::Running).await;
     let path = format!("/v1/client/allocation/{id}/templates");
     // Each read of the secret gives a new version.
-    assert_eq!(server.http(1, "GET", &path, "").await.2, r#"{"Pending":true}"#);
+    assert_eq!(server.http(1, "GET", &path, "").await.2, r#"{"LacksData":false,"Pending":true}"#);
     assert_eq!(vault.count("GET database/creds/app"), 1);
     server.stop(id);
     server.until(id, ClientStatus::Complete).await;
