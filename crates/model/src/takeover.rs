@@ -19,6 +19,10 @@ pub struct Takeover {
     pub began_ns: i64,
     /// The index of the backup.
     pub saved_index: u64,
+    /// The jobs that still waited for a late node when the backup was saved, each with the index of the backup that had
+    /// been restored then. The node may know versions from between the two backups.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub earlier_indexes: BTreeMap<JobKey, u64>,
     /// The servers wait for the nodes' inventories, and place or stop nothing unasked.
     pub awaits_nodes: bool,
     /// The CSI plugins that have yet to say where their volumes are attached.

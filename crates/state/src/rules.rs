@@ -171,6 +171,13 @@ pub enum Rule {
     NewServersHoldAllData,
     /// A restore marks the machines that it brings from another cluster. Before, one could pass for its running namesake.
     InheritedMachinesAreMarked,
+    /// After a restore, each further allocation of a kept version leaves its hold. Before, one could end it.
+    KeptVersionsStayKept,
+    /// A job that waits for a late node in a backup is compared with the earlier backup. Before, the node's version
+    /// passed for that of the later backup.
+    WaitsOutlastBackups,
+    /// A late node gives up a mount whose attachment the servers have replaced. Before, only a release ended the mount.
+    ReplacedMountsAreReleased,
 }
 
 impl Rule {
@@ -252,6 +259,9 @@ impl Rule {
             | OnlyStartsPin
             | NewServersHoldAllData
             | InheritedMachinesAreMarked
+            | KeptVersionsStayKept
+            | WaitsOutlastBackups
+            | ReplacedMountsAreReleased
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

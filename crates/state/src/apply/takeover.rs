@@ -63,10 +63,12 @@ impl Tx<'_> {
             .takeover()
             .filter(|takeover| takeover.awaits_nodes)
             .map_or(saved_index, |takeover| takeover.saved_index);
+        let earlier_indexes = self.indexes_of_waiting_jobs();
         let unasked_plugins = self.doubt_attachments();
         let takeover = Takeover {
             began_ns: self.now_ns,
             saved_index,
+            earlier_indexes,
             awaits_nodes: true,
             may_lack_nodes: may_lack_nodes && awaits_late_nodes,
             unasked_plugins,
@@ -174,6 +176,12 @@ impl Tx<'_> {
 
     fn saved_index(&self) -> u64 {
         self.state.takeover().map_or(0, |takeover| takeover.saved_index)
+    }
+
+    /// The index up to which the backup knows all versions of the job.
+    fn known_index(&self, key: &JobKey) -> u64 {
+        let earlier = self.state.takeover().and_then(|takeover| takeover.earlier_indexes.get(key));
+        earlier.copied().unwrap_or_else(|| self.saved_index())
     }
 
     /// An index that a node has kept. It is from before the restore, even if a wrong clock has made it higher.

@@ -42,13 +42,13 @@ impl Tx<'_> {
                     Some(Attachment { releasing: true, ..own }),
                 );
             }
-            // The servers have begun to release what they took for unused. The node knows it only by its own number.
+            // The servers have given up the mount's attachment. The node knows that only by its own number.
             Some(own)
-                if own.releasing
-                    && own.create_index > mounted.attachment
-                    && self.has_rule(Rule::LateMountsAreReleased) =>
+                if own.create_index > mounted.attachment
+                    && (own.releasing && self.has_rule(Rule::LateMountsAreReleased)
+                        || self.has_rule(Rule::ReplacedMountsAreReleased)) =>
             {
-                let renumbered = Attachment { create_index: mounted.attachment, ..own };
+                let renumbered = Attachment { create_index: mounted.attachment, releasing: true, ..own };
                 return self.set_attachment(&mounted.volume, node.id, Some(renumbered));
             }
             Some(own) if own.create_index >= mounted.attachment => return,

@@ -7,6 +7,7 @@ use model::job::{Cause, Hold, Origin};
 use model::takeover::Found;
 use model::{Allocation, Job, JobType};
 
+use crate::Rule;
 use crate::apply::Tx;
 
 impl Tx<'_> {
@@ -47,8 +48,11 @@ impl Tx<'_> {
     /// Holds `wanted` back or lets it go, if `version` is the newest that the nodes know.
     pub(super) fn decide_hold(&mut self, found: &Found, version: &Job, wanted: &Job) {
         let (key, restored_index) = (wanted.key(), self.state.restored_index);
+        if wanted.kept_version() == Some(version.version) && self.has_rule(Rule::KeptVersionsStayKept) {
+            return;
+        }
         let versions = || self.state.jobs.versions_of(&key, wanted.create_index);
-        let saved = versions().filter(|job| job.job_modify_index <= self.saved_index());
+        let saved = versions().filter(|job| job.job_modify_index <= self.known_index(&key));
         // The index is that of an earlier backup if this one is from the middle of a takeover.
         let saved = saved.max_by_key(|job| job.job_modify_index).or_else(|| versions().next());
         let Some(saved) = saved else { return };

@@ -30,6 +30,19 @@ impl Tx<'_> {
         self.release_located_jobs();
     }
 
+    /// [`Takeover::earlier_indexes`] for the backup that has just become the state.
+    ///
+    /// [`Takeover::earlier_indexes`]: model::takeover::Takeover::earlier_indexes
+    pub(super) fn indexes_of_waiting_jobs(&self) -> BTreeMap<JobKey, u64> {
+        match self.state.takeover().filter(|_| self.has_rule(Rule::WaitsOutlastBackups)) {
+            Some(earlier) if earlier.awaits_nodes => earlier.earlier_indexes.clone(),
+            Some(earlier) => {
+                earlier.waiting_jobs.iter().map(|key| (key.clone(), self.known_index(key))).inserted()
+            }
+            None => BTreeMap::new(),
+        }
+    }
+
     pub(super) fn note_late_node(&mut self, id: NodeId) {
         if self.state.takeover().is_some_and(|takeover| !takeover.waiting_jobs.is_empty()) {
             self.change_takeover(|takeover| drop(takeover.late_nodes.remove(&id)));
