@@ -16,7 +16,7 @@ use crate::leader::Now;
 use watch::Watch;
 
 const SECOND_NS: i64 = 1_000_000_000;
-/// How often a job is looked at whose signs can change while its own rows do not.
+/// How often a subject is looked at whose signs can change while its own rows do not.
 const POLL_NS: i64 = 10 * SECOND_NS;
 /// About how many allocations one tick reads. A subject counts for a few more than it has.
 const WORK_MAX: i64 = 4_096;
@@ -204,10 +204,15 @@ fn size(state: &State, subject: &Subject) -> i64 {
     groups.map(|group| group.running + group.starting + group.queued).sum()
 }
 
-/// True for a job whose signs depend on the time, on another job or on a volume.
+/// True for a job whose signs depend on the time, on another job or on a volume, and for a node whose signs depend on
+/// the states of its allocations.
 fn changes_unseen(state: &State, subject: &Subject, signs: &[Sign<'_>]) -> bool {
-    use ConditionKind::{CrashLoop, NotRunning, OutOfMemory, Stalled, WaitsForVolume};
-    let Subject::Job(key) = subject else { return false };
+    use ConditionKind::{
+        AddressChanged, CrashLoop, NotRunning, OutOfMemory, Stalled, Unknown, WaitsForVolume,
+    };
+    let Subject::Job(key) = subject else {
+        return signs.iter().any(|sign| matches!(sign.kind, AddressChanged | Unknown));
+    };
     state.job(key).is_some_and(|job| job.hold.is_some() && !job.is_queued())
         || signs.iter().any(|sign| matches!(sign.kind, CrashLoop | OutOfMemory | Stalled | WaitsForVolume))
         || signs.iter().map(|sign| sign.kind).min() == Some(NotRunning)
