@@ -4,7 +4,7 @@ use model::{AllocUpdate, Allocation, ClientStatus, DeploymentStatus, DesiredStat
 use state::State;
 
 use super::hangs::{Facts, is_overdue};
-use super::{Checker, allocs_of, describe, is_wanted, runs, serves, verdict};
+use super::{Checker, allocs_of, describe, is_canary, is_wanted, place, runs, serves, verdict};
 
 impl Checker {
     pub(crate) fn before_reports(&mut self, updates: &[AllocUpdate]) {
@@ -36,7 +36,7 @@ impl Checker {
             .group(&alloc.task_group)
             .and_then(|group| group.update.as_ref())
             .map_or(0, |update| update.max_parallel);
-        let live = || group_of(state, alloc).filter(|other| takes_part(other));
+        let live = || group_of(state, alloc).filter(|other| takes_part(state, other));
         let is_removed_now = |other: &Allocation| {
             other.desired_status == DesiredStatus::Stop
                 && other.alloc_modify_index == alloc.alloc_modify_index
@@ -49,7 +49,7 @@ impl Checker {
             super::on_every_node(job) && state.node(other.node_id).is_some_and(|node| node.drain.is_some())
         };
         let is_relieved = |other: &Allocation| {
-            (other.surges() || has_no_place(other) || super::is_canary(other))
+            (other.surges() || has_no_place(other) || is_canary(other))
                 && other.desired_transition.should_migrate()
         };
         let has_turn =
@@ -72,7 +72,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
             let is_open = other.restart().suspect
                 || other.id != alloc.id && other.restart().granted > other.restart().judged;
             is_open
-                && (takes_part(other)
+                && (takes_part(state, other)
                     || other.next_allocation.is_nil()
                         && (other.restart().suspect || super::has_failed(other)))
         };
@@ -98,9 +98,12 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
     }
 }
 
-/// An allocation that cannot be reached leaves its part in the round to its stand-in.
-fn takes_part(alloc: &Allocation) -> bool {
-    is_wanted(alloc) && (alloc.client_status != ClientStatus::Unknown || alloc.next_allocation.is_nil())
+/// An allocation that cannot be reached leaves its part in the round to its stand-in, or to the one that it stood in for.
+fn takes_part(state: &State, alloc: &Allocation) -> bool {
+    let is_back =
+        |other: &Allocation| place(other) == place(alloc) && runs(state, other) && !is_canary(other);
+    let is_relieved = || !alloc.next_allocation.is_nil() || group_of(state, alloc).any(is_back);
+    is_wanted(alloc) && (alloc.client_status != ClientStatus::Unknown || !is_relieved())
 }
 
 fn group_of<'a>(state: &'a State, alloc: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {

@@ -79,7 +79,9 @@ impl Checker {
                     Some(Excuse::FailingPlugin)
                 }
                 true => self.awaits_operator(state, job, machines, now_ns).then_some(Excuse::AwaitsOperator),
-                false => job.hold.is_some().then_some(Excuse::WaitsAsAsked),
+                false if job.hold.is_some() => Some(Excuse::WaitsAsAsked),
+                false => (!has_loop && lacks_only_what_follows_canaries(state, job, machines, now_ns))
+                    .then_some(Excuse::CanariesStart),
             };
             let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
             // This is the answer under test.
@@ -238,6 +240,24 @@ fn held_members<'a>(state: &'a State, job: &Job) -> Vec<&'a model::Allocation> {
             || job.group(&held.task_group).is_some_and(|own| (names.len() as i64) < own.count)
     };
     all.filter(|alloc| alloc.is_held() && has_place(alloc)).collect()
+}
+
+/// True if the job's canaries have no verdict yet, and it lacks only what a higher count adds after their promotion.
+fn lacks_only_what_follows_canaries(state: &State, job: &Job, machines: &[Machine], now_ns: i64) -> bool {
+    let own = || {
+        super::allocs_of(state, job.key()).filter(|alloc| super::is_wanted(alloc) || super::has_failed(alloc))
+    };
+    let mut canaries = own().filter(|alloc| super::is_canary(alloc) && is_of(job, alloc)).peekable();
+    let has_all_it_had = |group: &TaskGroup| {
+        let places = own().filter(|alloc| alloc.task_group == group.name && !super::is_canary(alloc));
+        let had = places.map(|alloc| &alloc.name).collect::<BTreeSet<_>>().len() as i64;
+        let as_before = TaskGroup { count: had.max(1).min(group.count), ..group.clone() };
+        is_whole(state, job, &as_before, machines, &[], now_ns)
+    };
+    job.kind == JobType::Service
+        && canaries.peek().is_some()
+        && canaries.all(|canary| super::is_wanted(canary) && super::verdict(canary).is_none())
+        && job.task_groups.iter().all(has_all_it_had)
 }
 
 /// True if as many processes answer as the group wants. Those of `held` count as if they did.
