@@ -76,7 +76,10 @@ impl Allocation {
 
     /// True if a lower count has kept it instead of an allocation with a lower index.
     pub fn is_kept_beyond_count(&self) -> bool {
+        // A higher count after a failure adds allocations of the stable version, beyond that version's own count.
+        let is_older_than_its_version = self.create_index < self.job.job_modify_index;
         !self.is_canary()
+            && is_older_than_its_version
             && self.group().is_some_and(|group| self.index() >= Some(group.count.unsigned_abs()))
     }
 

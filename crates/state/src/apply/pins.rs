@@ -240,7 +240,7 @@ impl Tx<'_> {
             live.iter().filter(|alloc| alloc.is_kept_beyond_count() && self.state.pin_of(alloc).is_some())
         {
             let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
-            // A higher count after a failure adds allocations of the stable version, beyond that version's own count.
+            // A higher count after a failure asks for the name again, and leaves the allocation in its version.
             if self.has_rule(Rule::ScalingKeepsFailure) && alloc.index() < Some(count) {
                 continue;
             }

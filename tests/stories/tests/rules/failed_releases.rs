@@ -63,3 +63,18 @@ fn a_lower_count_mends_a_first_version_that_has_only_lacked_room() {
     story.step("scale web 2");
     story.until("web", "success", |web| web.deployment(1) == "successful");
 }
+
+#[test]
+fn a_group_with_data_loses_its_highest_index_also_after_a_failure() {
+    let mut story = Script::start(0);
+    story.steps("node n1 ports disk=dynamic, node n2 ports disk=dynamic, node n3 ports disk=dynamic");
+    story.deploy("db count=2 checked canary=1 host protected");
+    story.run("db count=2 checked canary=1 host protected release=1 run=crash");
+    story.steps("wait 2, fail db, scale db 3");
+    let db = story.until("db", "the third member", |db| db.healthy(0).len() == 3);
+    story.hang(db.live().into_iter().find(|alloc| alloc.name.ends_with("[0]")).unwrap());
+    story.steps("wait 3, scale db 2, wait 5");
+    let mut names = Vec::from_iter(story.see("db").live().iter().map(|alloc| alloc.name.clone()));
+    names.sort();
+    assert_eq!(names, ["db.g[0]", "db.g[1]"]);
+}
