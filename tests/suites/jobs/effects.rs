@@ -223,3 +223,29 @@ async fn a_release_that_opens_a_restricted_path_needs_consent() {
     site.prints("job run -strict -accept=drops-host,no-ingress job.hcl", 1, "add -accept=drops-restriction")
         .await;
 }
+
+#[tokio::test]
+async fn a_second_host_that_opens_a_restricted_path_needs_consent() {
+    let site = Site::start(1).await;
+    let web = |tags: &[&str]| service("web").with(serves("web", 29_819, &tags.join(r#"",""#)));
+    let first = ["https=a.test", "https=a.test/admin allow=::1"];
+    let with = |more: &[&str]| web(&[&first, more].concat());
+    let warning =
+        r#""a.test/admin" has a restriction, and the same service serves "b.test/admin" without one"#;
+    let text = plan(&site, &with(&["https=b.test"])).await;
+    assert!(text.contains(warning), "a new job: {text}");
+
+    start(&site, "web", &with(&[])).await;
+    for (more, opens) in [
+        (&["https=b.test"][..], true),
+        (&["https=b.test", "https=b.test/admin allow=::2"], false),
+        (&["https=b.test allow=::2"], false),
+        (&["https=b.test/api"], false),
+    ] {
+        let text = plan(&site, &with(more)).await;
+        assert_eq!(text.contains(&format!("{warning} [drops-restriction]")), opens, "{more:?}: {text}");
+    }
+    start(&site, "web", &with(&["https=b.test"])).await;
+    let text = plan(&site, &with(&["https=b.test", "other"])).await;
+    assert!(!text.contains("[drops-restriction]"), "it is told once: {text}");
+}

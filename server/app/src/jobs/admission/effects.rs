@@ -18,8 +18,14 @@ use crate::requests::reader::Source;
 /// The most overlaps of one kind that are told.
 const EACH_MAX: usize = 5;
 
-/// What the stored version has in use, and this one lacks.
+/// What the stored version has in use and this one lacks, and the restrictions that it opens a way around.
 pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
+    let mut found = losses_in_use(state, caller, job);
+    found.extend(super::hosts::bypassed_restrictions(state, job));
+    found
+}
+
+fn losses_in_use(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
     let Some(old) = state.job(&job.key()).filter(|old| !job.stop && has_run(state, old)) else {
         return Vec::new();
     };

@@ -1,11 +1,12 @@
 //! Warns of the tags `https=HOST` that get no route: the cluster has no ingress, or its allow list leaves them out.
 //! It also warns of a missing password, of a lost restriction, and of tags that the ingress does not read.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::ingress::{self, AllowList, InvalidTag, Options, Tag};
 use model::Job;
-use model::job::mistake::{Effect, Mistake};
+use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
 use sorting::Inserted;
 use state::State;
 
@@ -60,6 +61,50 @@ pub(super) fn lost_restrictions(old: &Job, job: &Job) -> Vec<Mistake> {
     lost.collect()
 }
 
+/// Warns of each restricted path that a further host of the same service begins to serve without a restriction.
+///
+/// A restriction of a whole host is left out, because an application often tells its hosts apart.
+pub(super) fn bypassed_restrictions(state: &State, job: &Job) -> Vec<Mistake> {
+    let known = LazyCell::new(|| state.job(&job.key()).map(|old| bypasses(old)).unwrap_or_default());
+    let new = bypasses(job).into_iter().filter(|(bypass, _)| !known.contains_key(bypass));
+    new.map(|((restricted, open), group)| {
+        let why =
+            format!("{restricted:?} has a restriction, and the same service serves {open:?} without one");
+        Effect::DropsRestriction.mistake(group, &why)
+    })
+    .take(MISTAKES_MAX)
+    .collect()
+}
+
+/// The group of each restricted host and path, with the same path on the first of its service's hosts that is open.
+fn bypasses(job: &Job) -> BTreeMap<(String, String), &str> {
+    let places = LazyCell::new(|| places(job));
+    let is_open = |place: &String, own: &BTreeSet<String>| {
+        let route = covering(place).find_map(|route| places.get_key_value(route));
+        route.is_some_and(|(route, (_, options))| {
+            own.contains(route) && options.as_ref().is_ok_and(|options| !options.restricts())
+        })
+    };
+    let mut bypasses = BTreeMap::new();
+    for group in &job.task_groups {
+        for service in group.all_services() {
+            let tags = Vec::from_iter(Tag::all(&service.tags).map(|(_, tag)| tag));
+            let own: BTreeSet<_> = tags.iter().map(|tag| format!("{}{}", tag.host, tag.path)).inserted();
+            let hosts: BTreeSet<_> = tags.iter().map(|tag| &tag.host).inserted();
+            let restricted = tags
+                .iter()
+                .filter(|tag| !tag.path.is_empty() && tag.options.as_ref().is_ok_and(Options::restricts));
+            for tag in restricted.take(MISTAKES_MAX) {
+                let mut same_path = hosts.iter().map(|host| format!("{host}{}", tag.path));
+                if let Some(open) = same_path.find(|place| is_open(place, &own)) {
+                    bypasses.insert((format!("{}{}", tag.host, tag.path), open), group.name.as_str());
+                }
+            }
+        }
+    }
+    bypasses
+}
+
 /// The group and the options of each host with its path.
 type Places<'a> = BTreeMap<String, (&'a str, Result<Options, InvalidTag>)>;
 
@@ -81,8 +126,12 @@ fn route_of<'p, 'a>(
     places: &'p Places<'a>,
     place: &str,
 ) -> Option<&'p (&'a str, Result<Options, InvalidTag>)> {
+    covering(place).find_map(|place| places.get(place))
+}
+
+/// The place itself, and then each shorter path up to the bare host.
+fn covering(place: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(place), |place| Some(place.rsplit_once('/')?.0))
-        .find_map(|place| places.get(place))
 }
 
 /// It does not say who has a host, because the caller may not be allowed to read the list.
