@@ -66,6 +66,16 @@ fn a_person_is_asked_before_a_removal_strands_a_job() {
 }
 
 #[test]
+fn a_refused_removal_names_both_steps_that_free_a_job_s_own_volume() {
+    let fleet = Fleet::of(&["node"]);
+    let only_there = json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": "m1" });
+    let volumes = json!({ "data": { "Type": "host", "Create": true } });
+    fleet.run_job("db", 1, &json!({ "Constraints": [only_there], "Volumes": volumes }));
+    let steps = "`drover volume claim delete` and delete it with `drover volume delete`";
+    fails(fleet.attempt("cluster remove m1"), steps);
+}
+
+#[test]
 fn protected_data_is_not_abandoned() {
     let mut fleet = Fleet::of(&["node"]);
     let node = &mut fleet.machines[1];

@@ -113,9 +113,11 @@ impl Machines<'_> {
 /// Says which data would be abandoned, and how to keep it. It names no job, which the caller may not be allowed to read.
 fn protected_data(state: &State, node: &Node) -> Option<String> {
     if let Some(volume) = state.awaited_volume(node) {
+        let is_dynamic = node.dynamic_volumes.values().any(|own| own.name == volume);
+        let then_delete = if is_dynamic { " and delete it with `drover volume delete`" } else { "" };
         return Some(format!(
-            "a job needs its host volume {volume:?}; move the data and release it with `drover volume claim delete`, or run \
-             `drover node reclaim` if the machine was reinstalled"
+            "a job needs its host volume {volume:?}; move the data, then release it with `drover volume claim \
+             delete`{then_delete}, or run `drover node reclaim` if the machine was reinstalled"
         ));
     }
 
