@@ -33,7 +33,9 @@ def locks(p):
         p.ask("GET", "/v1/var/{}", "l")
     finally:
         for own, agent in zip(p.own, p.agents):
-            agent.ask("PUT", p.target("/v1/var/l", {"lock-release": ""}), {"Lock": {"ID": own["lock"]}})
+            # Nomad may have stored the other id. A locked variable cannot be deleted, and later episodes would list it.
+            for holder in (own["lock"], "other"):
+                agent.ask("PUT", p.target("/v1/var/l", {"lock-release": ""}), {"Lock": {"ID": holder}})
 
 
 def places(p):

@@ -33,6 +33,7 @@ def job_changes(p):
             ("job periodic force -detach", name),
             ("job promote -detach", name),
         ), writes=True)
+        p.end_if_tag_is_inherited("web")
         p.run(*p.pick(
             ("job history", p.flags("-p", "-version=0"), name), ("job status", p.pick([], ["w"])),
             ("job allocs", p.flags("-json"), name), ("job deployments", p.flags("-latest"), name),

@@ -73,17 +73,43 @@ def outcome(answer):
     return f"{answer['status']} {text if isinstance(text, str) else ''}"
 
 
+def without(items, others):
+    """Each of `others` takes away one equal item."""
+    left = list(items)
+    for one in others:
+        if one in left:
+            left.remove(one)
+    return left
+
+
+def name_of(block):
+    """The type of a block in a job's diff, and the name that the job gives it. An artifact goes by its destination."""
+    names = [one for one in block["Fields"] or [] if one["Name"] in ("Name", "RelativeDest")]
+    return block["Name"], [(one["Old"], one["New"]) for one in names]
+
+
 def walk(place, nomad, drover):
     if nomad == drover:
         return
     if isinstance(nomad, dict) and isinstance(drover, dict):
+        if place.endswith(".Fields") and nomad.get("Name") == drover.get("Name"):
+            place += f".{nomad.get('Name')}"
         for key in sorted(nomad.keys() | drover.keys()):
             yield from walk(f"{place}.{key}", nomad.get(key, ABSENT), drover.get(key, ABSENT))
     elif isinstance(nomad, list) and isinstance(drover, list) and len(nomad) == len(drover):
         for left, right in zip(nomad, drover):
             yield from walk(place, left, right)
     elif isinstance(nomad, list) and isinstance(drover, list):
-        yield place, [one for one in nomad if one not in drover], [one for one in drover if one not in nomad]
+        left, right = without(nomad, drover), without(drover, nomad)
+        if place.endswith(".Objects"):
+            # A further block with the name of one that both show has a place of its own.
+            shared = [name_of(block) for block in without(nomad, left)]
+            again = [block for block in right if name_of(block)[1] and name_of(block) in shared]
+            yield from ((f"{place}.another {block['Name']}", [], [block]) for block in again)
+            right = without(right, again)
+            if again and not left and not right:
+                return
+        yield place, left, right
     elif isinstance(nomad, str) and isinstance(drover, str) and "\n" in nomad + drover:
         # The width of a column follows from the ids and times in it.
         lines = [re.sub(r"(?<=\S)  +", "  ", text).split("\n") for text in (nomad, drover)]

@@ -62,6 +62,7 @@ def history(p):
                 p.ask("PUT", "/v1/job/{}/evaluate", name, p.pick(None, {"JobID": "a"}))
             case "stop":
                 p.ask("DELETE", "/v1/job/{}", name, **p.some(0.15, purge=["true", "odd"], eval_priority=[9, 101, "x"]))
+        p.end_if_tag_is_inherited("a")
         look(p, name)
     p.ask("GET", "/v1/scaling/policies", **p.some(job=["a", "b"], type=["horizontal", "vertical"]))
 

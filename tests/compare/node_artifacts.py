@@ -74,6 +74,7 @@ def case(chance: Random) -> Case:
         name, options["archive"] = "download", ending
     elif sometimes():
         options["archive"] = "false"
+    is_plain = ending in ("sh", "txt") or options.get("archive") == "false"
     files = {f"/v1/{name}": body}
     if sometimes(0.3):
         kind = chance.choice(["md5", "sha1", "sha256", "sha512"])
@@ -115,5 +116,6 @@ def case(chance: Random) -> Case:
             chance.sample([("X-Own", "${NOMAD_TASK_NAME}"), ("Authorization", "Bearer b")], chance.choice([0, 0, 1]))
         ),
     }
-    traits = ["s3" if source.startswith("s3::") else "http", mode] + ["subfolder"] * ("//" in source.split("://")[1])
+    traits = ["s3", mode] if source.startswith("s3::") else ["http", mode] + ["plain"] * is_plain
+    traits += ["subfolder"] * ("//" in source.split("://")[1])
     return Case(shell(LISTING, Artifacts=[artifact]), ["entries", "contents"], files=files, traits=traits)

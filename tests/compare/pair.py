@@ -75,6 +75,17 @@ class Pair:
         self.tally.note(kind, command, self.number, [step, stdin], *answers)
         return self.after(answers, 0, writes)
 
+    def end_if_tag_is_inherited(self, name):
+        """Nomad copies a tag to the version that a new count or a stop makes. Later steps would only repeat that."""
+        answers = []
+        for agent in self.agents:
+            versions = (agent.get(self.target(f"/v1/job/{name}/versions", {})) or {}).get("Versions") or [{}]
+            newest, *older = [(one.get("VersionTag") or {}).get("Name") for one in versions]
+            answers.append({"status": 200, "body": {"newest": newest, "older": older}})
+        if answers[0]["body"]["newest"] in filter(None, answers[0]["body"]["older"]):
+            self.tally.note("requests", "tags of versions", self.number, name, *answers)
+            raise Diverged
+
     def flags(self, *flags):
         return [flag for flag in flags if self.random.random() < 0.25]
 

@@ -12,12 +12,24 @@ NEWER = [
     (r"\|.*\|.*\|.*must have at least one main task", "a group needs a main task"),
     (r"Node Limit For Feasibility Checks", "the scheduler configuration has a node limit"),
 ]
+EVERY_CHANGE = "a job's diff names every change"
 CHOSEN = [
     (r'job plan \| .stdout \| "When running the job[^|]*invalid\." \| "The job is then[^|]*says\."$',
      "the advice below a plan is in Drover's own words"),
     (r'\.stderr \| "" \| "Hint: ', "a usual error is followed by a hint"),
     (r'\.Diffs?\.[\w.]* \| \[\] \| \[\{.*"Name": "(Spreads|Lifecycle|RestartPolicy|Stagger|Meta\[\w+\])"',
-     "a job's diff names every change"),
+     EVERY_CHANGE),
+    (r'\.Diffs?\.(TaskGroups\.)?Objects \| null \| \[\{"Fields": ((?!"Objects").)*, "Name": "Spreads", '
+     r'"Objects": null, "Type": "\w+"\}\]$', EVERY_CHANGE),
+    (r'\.Diffs?\.[\w.]*\.Objects\.another (Artifact|Check|Identity) \| \[\] \| ', EVERY_CHANGE),
+    (r'^tags of versions \| \.body\.newest \| "good" \| null$', "a new version does not inherit a tag"),
+    (r'^job tag apply \| status \| "1 Error retrieving job versions: [^|]* 404 \(job not found\)\\n" \| "0 "$',
+     "job tag apply takes a prefix of the job's id, also without -version"),
+    (r'\.(Artifacts\.GetterMode|Fields\.GetterMode\.(New|Old)) \| "" \| "any"$'
+     r'|\.Fields\.GetterMode\.Type \| "None" \| "(Added|Deleted)"$', "an artifact's empty mode is stored as any"),
+    (r'^GET /v1/jobs/statuses \| status \| "500 (failed to read result page: [^|]*)" \| "400 \1"$',
+     "a mistake in a filter gets 400"),
+    (r'^quota list \| status \| "1 [^|]* 501 \(Nomad Enterprise only endpoint\)\\n" \| "0 "$', "quotas are free"),
     (r'^GET /v1/jobs/statuses \| \.next \| "<id>" \| "\d+\.', "a page token of the statuses also names a job"),
     (r'^GET /v1/quotas \| status \| "501 Nomad Enterprise', "quotas are free"),
     (r'^var list \| \.stdout \| "" \| ""$', "an empty terse list has no empty line"),
@@ -68,9 +80,14 @@ ARTIFACTS = [
     (r"subfolder \| \.output\.(entries|contents) \| \[\] \| \[.+\]$", "a single file arrives although the source has a // part"),
     (r's3 dir \| \.output\.(entries \| \[("[^"]* f 666 ")?\] \| \[("[^"]* d 755 ", )?"[^"]* f 644 "\]|contents \| "(?P<file>[^"]*)" \| "(?P=file)/[^"/]*")$',
      "with mode = dir the destination is a directory"),
-    (r'http dir[^|]* \| (\.requests \| \[.+\] \| \[\]|\.output\.entries \| \[\] \| \[("[^"]* d 755 "(, )?)+\]'
-     r'|status \| "failed [^|]*subdir [^|]* not found" \| "ran ")$',
-     "HTTP cannot list a directory, so nothing is asked and the destination is empty"),
+    (r"""s3 dir \| \.requests\.query \| \[\] \| \["\('versionId', '7'\)"\]$""",
+     "an S3 object's version counts with mode = dir too"),
+    (r'http dir plain[^|]* \| status \| "(ran |failed [^|]*(subdir [^|]* not found|specified for directory download))"'
+     r' \| "(refused|failed) [^|]*mode = \\"dir\\" needs an archive, because HTTP cannot list a directory',
+     "HTTP cannot list a directory, so mode = dir needs an archive"),
+    (r'status \| "refused (1 error occurred:[^|*]*\* [^|*]*){4}must be given as \\"type:value\\"; got \\"file:[^|*]*"'
+     r' \| "(ran |failed [^|]*: expected a single file in the archive for mode = \\"file\\"[^|]*)"$',
+     "the option checksum takes the address of a list"),
 ]
 TEMPLATES = [
     (r'status \| "failed [^|]*wrong type for value; expected (map\[string\]interface \{\}; got map\[interface \{\}\]interface \{\}'
@@ -98,19 +115,28 @@ WARNINGS = [
      "an unknown driver gets a warning"),
     (rf'{TASK}( cannot start)?: (raw_)?exec: option "command" is required', "a task without a command gets a warning"),
     (rf'(Group {NAME}|{TASK}): service {NAME}: the group\'s network has no port "(?P<port>http|Odd one)"; '
-     r'write network \{ port "(?P=port)" \{ to = 80 \} \} in the group, with the container\'s own port as to',
+     r'(write network \{ port "(?P=port)" \{ to = 80 \} \} in the group, with the container\'s own port as to'
+     r'|it has \["db"\])',
      "a service with an unknown port gets a warning"),
     (rf"{TASK}: update\.stagger has no effect: min_healthy_time sets the pace of an update",
      "the stagger of a system job gets a warning"),
     (rf'group {NAME} references task "" in a service definition, but the task has no shutdown_delay set',
      "in an invalid job, a service that names no task counts as that of a task without a name"),
-    (rf'Group {NAME}: no task mounts the volume "data", so nothing is written to it\. Give a task a volume_mount block',
+    (rf'Group {NAME}: no task mounts the volume "(data|Odd one)", so nothing is written to it\. '
+     r'Give a task a volume_mount block',
      "a volume that no task mounts gets a warning"),
     (rf"Group {NAME}: .* \[drops-(data|service|port)\]", "a version that takes away what is in use gets a warning"),
     (rf"Group {NAME}: the job .* \[shares-(data|service|port)\]", "a plan warns of what another job has"),
     (r"The present version \d+ is the same as version \d+\.", "a revert that changes nothing gets a warning"),
 ]
 HEADING = re.compile(r"(Job Warnings:|\d+ warnings?:)?")
+# The new blocks that only Drover's `job plan` prints. Four spaces are the depth of a task's blocks.
+PRINTED_BLOCK = re.compile(
+    r'^(( {2})?\+ Spreads \{\n( +\+ Spreads\[\S+: +".*"\n)+'
+    r'| {4}\+ RestartPolicy \{\n( +\+ (Attempts|Delay|Interval|Mode|RenderTemplates): +".*"\n)+'
+    r'| {4}\+ Lifecycle \{\n( +\+ (Hook|Sidecar): +".*"\n)+) +\}$',
+    re.MULTILINE,
+)
 
 
 def reason_for_warnings(nomad, drover):
@@ -126,8 +152,19 @@ def reason_for_warnings(nomad, drover):
     return "; ".join(sorted(reasons, key=lambda reason: (reason.startswith("newer"), reason))) if all(reasons) else None
 
 
+def reason_for_plan(nomad, drover):
+    """The reasons, if the texts differ only by blocks of `PRINTED_BLOCK`, and by warnings that have a reason."""
+    # Of two equal closing lines, the comparison may take the one before a block for the block's own.
+    drover = re.sub(r"(?s)\A( +\})\n(.*)", r"\2\n\1", drover)
+    rest, blocks = PRINTED_BLOCK.subn("", drover)
+    warnings = reason_for_warnings(nomad, rest) if blocks else None
+    return None if warnings is None else "; ".join(filter(None, [EVERY_CHANGE, warnings]))
+
+
 def reason_for(label, place, nomad, drover):
     if reason := reason_for_warnings(nomad, drover):
+        return reason
+    if (label, place) == ("job plan", ".stdout") and (reason := reason_for_plan(nomad, drover)):
         return reason
     line = f"{label} | {place} | {json.dumps(nomad)} | {json.dumps(drover)}"
     return next((reason for pattern, reason in REASONS if re.search(pattern, line)), None)
