@@ -13,7 +13,11 @@ struct Kind {
     fields: fn() -> Value,
 }
 
-const KINDS: [Kind; 7] = [
+const KINDS: [Kind; 8] = [
+    Kind {
+        marks: &["CIDR", "Hostname", "MBits", "Mode"],
+        fields: || json!({ "CNI": null, "DNS": null, "DynamicPorts": null, "ReservedPorts": null }),
+    },
     Kind { marks: &["Checks", "PortLabel", "Provider"], fields: || json!({ "CheckRestart": null }) },
     Kind { marks: &["TaskGroups", "Priority", "Type"], fields: job },
     Kind { marks: &["MaxFiles", "MaxFileSizeMB"], fields: || json!({ "Enabled": null }) },
@@ -85,6 +89,16 @@ fn add(fields: &mut Map<String, Value>, missing: Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_network_gets_its_empty_blocks() {
+        let mut network = json!({ "CIDR": "", "Hostname": "", "MBits": 0, "Mode": "", "DynamicPorts": [] });
+        complete(&mut network);
+        assert_eq!(
+            (network.get("ReservedPorts"), &network["DynamicPorts"]),
+            (Some(&Value::Null), &json!([]))
+        );
+    }
 
     #[test]
     fn omitted_fields_are_added_and_others_kept() {

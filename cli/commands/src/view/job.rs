@@ -184,8 +184,8 @@ fn failure(eval: &Evaluation) -> String {
     let groups = eval.failed_tg_allocs.iter().flatten();
     let mut lines = Vec::new();
     for (index, (group, reason)) in groups.enumerate() {
+        lines.extend((index > 0).then(String::new));
         if index == FAILED_GROUPS_MAX {
-            lines.push(String::new());
             lines.push("Placement failures truncated. To see remainder run:".to_owned());
             lines.push(format!("drover status {}", output::id(&eval.id, false)));
             break;

@@ -103,3 +103,10 @@ fn placement_failures_are_listed() {
         !details(Console::plain(), &Job::default(), &all, Depth::default()).contains("Placement Failure")
     );
 }
+
+#[test]
+fn an_empty_line_parts_the_groups_that_failed() {
+    let groups = ["a", "b"].map(|name| (name.to_owned(), Metric::default()));
+    let text = failure(&Evaluation { failed_tg_allocs: Some(groups.into()), ..Evaluation::default() });
+    assert!(text.starts_with("Task Group") && text.contains("\n\nTask Group \"b\":"), "{text}");
+}
