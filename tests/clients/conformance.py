@@ -69,7 +69,8 @@ def fault(case: schemathesis.Case, answer: requests.Response) -> str | None:
     described = case.operation.definition.raw["responses"].get(str(answer.status_code), {})
     # Every operation refers to the common 500. Only a description of its own says that a request can cause one.
     if answer.status_code >= 500 and "description" not in described:
-        if not ("region" in case.query and answer.text == "No path to region"):
+        names_region = "region" in case.query or '"Region"' in repr(answer.request.body)
+        if not (names_region and answer.text == "No path to region"):
             return f"an undocumented {answer.status_code}: {answer.text[:200]!r}"
     # Nomad's recorded answer for another type has no body. The document can say that only in words.
     if case.operation.label == "GET /v1/plugins" and case.query.get("type") != "csi" and not answer.content:
