@@ -178,6 +178,10 @@ pub enum Rule {
     WaitsOutlastBackups,
     /// A late node gives up a mount whose attachment the servers have replaced. Before, only a release ended the mount.
     ReplacedMountsAreReleased,
+    /// An allocation that has failed stays failed. Before, a clone of its node could report it as complete.
+    FailuresAreFinal,
+    /// `alloc stop` leaves an allocation whose job was stopped without a successor. Before, its place came back.
+    StoppedJobsLeaveNoGap,
 }
 
 impl Rule {
@@ -262,6 +266,8 @@ impl Rule {
             | KeptVersionsStayKept
             | WaitsOutlastBackups
             | ReplacedMountsAreReleased
+            | FailuresAreFinal
+            | StoppedJobsLeaveNoGap
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

@@ -63,6 +63,11 @@ impl Tx<'_> {
 
     /// What an allocation becomes by its agent's report.
     pub(super) fn reported(&self, old: &Allocation, update: &AllocUpdate) -> Allocation {
+        let denies_failure =
+            (old.client_status, update.client_status) == (ClientStatus::Failed, ClientStatus::Complete);
+        if denies_failure && self.has_rule(Rule::FailuresAreFinal) {
+            return old.clone();
+        }
         let mut alloc = with_update(old, update);
         if update.network_address.is_some() && self.has_rule(Rule::NetworkAddressesAreStored) {
             alloc.network_address = update.network_address.map(Box::new);
@@ -135,7 +140,9 @@ impl Tx<'_> {
         for (id, transition) in transitions {
             let Some(old) = self.state.alloc(*id).cloned() else { continue };
             let mut alloc = (*old).clone();
-            if transition.should_migrate() && (old.occupies() || old.awaits_rescheduling()) {
+            let has_no_place =
+                old.leaving() == Some(Leaving::JobStopped) && self.has_rule(Rule::StoppedJobsLeaveNoGap);
+            if transition.should_migrate() && (old.occupies() || old.awaits_rescheduling()) && !has_no_place {
                 self.note_leaving(&mut alloc, Leaving::of_operator(transition, &old.job.kind));
             }
             if transition.should_migrate() && old.client_status == ClientStatus::Lost {
