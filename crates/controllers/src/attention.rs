@@ -3,6 +3,7 @@
 //! It looks only at what has changed or has a time running, so a large cluster at rest costs nothing.
 
 pub mod notifications;
+mod shortfall;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};

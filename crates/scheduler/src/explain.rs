@@ -63,7 +63,7 @@ pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progre
 pub use paced::{kept_by_drain, may_stall, paced};
 pub use ports::port_holder;
 pub use reason::shortage;
-pub use signs::{PATIENCE_NS, Sign, Timer, signs};
+pub use signs::{Gap, PATIENCE_NS, Sign, Timer, signs};
 pub use stop_waits::{awaited_members, excused_members, kept_idle_members, stop_warning};
 pub use volumes::{missing_host_volumes, pinned_wait, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};

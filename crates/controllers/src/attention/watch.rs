@@ -9,6 +9,7 @@ use scheduler::explain::{PATIENCE_NS, Sign, Timer};
 use sorting::Inserted;
 
 use super::SECOND_NS;
+use super::shortfall::Shortfall;
 use crate::leader::Now;
 
 /// How long all has to be well before a condition clears, and before the time of a sign begins anew.
@@ -23,6 +24,7 @@ pub(super) struct Watch {
     /// For how long a former leader may have watched this version of a job. The first look uses it up.
     pub(super) inherited_ns: i64,
     spells: BTreeMap<Timer, Spell>,
+    shortfall: Shortfall,
     looked_ns: i64,
     reword_from_ns: i64,
 }
@@ -52,6 +54,7 @@ impl Watch {
     ) -> Look {
         let Some(signs) = signs else {
             self.spells.clear();
+            self.shortfall = Shortfall::default();
             return Look { change: stored.map(|_| None), again_after_ns: stored.map(|_| 0) };
         };
         self.count_time(signs, now.ticks_ns);
@@ -119,8 +122,9 @@ impl Watch {
             let lasted_ns = self.spells[&sign.timer].lasted_ns;
             let is_gap = matches!(sign.timer, Timer::Place(..));
             let patience_ns = gap_patience_ns.filter(|_| is_gap).unwrap_or(sign.patience_ns);
-            if !continues && lasted_ns < patience_ns {
-                timers.push(patience_ns - lasted_ns);
+            let left_ns = (patience_ns - lasted_ns).min(self.shortfall.left_for(sign));
+            if !continues && left_ns > 0 {
+                timers.push(left_ns);
                 continue;
             }
             let pause_ns =
@@ -143,6 +147,7 @@ impl Watch {
 
     fn count_time(&mut self, signs: &[Sign<'_>], now_ns: i64) {
         let passed_ns = now_ns - std::mem::replace(&mut self.looked_ns, now_ns);
+        self.shortfall.count(signs, passed_ns, now_ns);
         self.spells.retain(|_, spell| {
             if spell.well_since_ns.is_none() {
                 spell.lasted_ns += passed_ns;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use model::condition::{Clears, ConditionKind, Delay};
 use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, FeatureLevel, Job, JobStatus, NodeId, TaskGroup,
+    Allocation, ClientStatus, Deployment, DeploymentStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
+    TaskGroup,
 };
 use state::State;
 
@@ -30,8 +31,29 @@ pub enum Timer {
     Place(usize, u64, NodeId),
 }
 
+/// Whether a sign shows that its job lacks an allocation that works.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Gap {
+    #[default]
+    None,
+    /// The allocation is starting, and still has the time for that.
+    Planned,
+    Unplanned,
+}
+
+impl Gap {
+    fn of_kind(kind: ConditionKind) -> Gap {
+        use ConditionKind::{CrashLoop, Degraded, Failed, Restarting, Unplaced, WaitsForVolume};
+        match kind {
+            CrashLoop | Degraded | Failed | Restarting | Unplaced | WaitsForVolume => Gap::Unplanned,
+            _ => Gap::None,
+        }
+    }
+}
+
 pub struct Sign<'a> {
     pub kind: ConditionKind,
+    pub gap: Gap,
     pub timer: Timer,
     pub patience_ns: i64,
     /// See [`model::condition::Condition::occurrence`].
@@ -47,7 +69,8 @@ impl<'a> Sign<'a> {
 
     fn lazy(kind: ConditionKind, reason: impl Fn() -> String + 'a) -> Self {
         let patience_ns = if kind.policy().delay == Delay::Certain { 0 } else { PATIENCE_NS };
-        Sign { kind, timer: Timer::Kind(kind), patience_ns, occurrence: 0, reason: Box::new(reason) }
+        let gap = Gap::of_kind(kind);
+        Sign { kind, gap, timer: Timer::Kind(kind), patience_ns, occurrence: 0, reason: Box::new(reason) }
     }
 }
 
@@ -144,6 +167,7 @@ fn add_gaps<'a>(
             Some(_) => all_work = false,
         }
     }
+    all_work &= !allocs.iter().any(|alloc| has_left_unseen_gap(job, alloc));
     let places = std::cell::LazyCell::new(|| Places::at(state, job, now_ns));
     for (number, group) in job.task_groups.iter().enumerate() {
         let mut working = working.remove(group.name.as_str()).unwrap_or_default();
@@ -159,22 +183,31 @@ fn add_gaps<'a>(
             let alloc =
                 allocs.binary_search_by_key(&place.alloc_id, |alloc| alloc.id).ok().map(|at| allocs[at]);
             let (index, node) = alloc.map_or((place.index, NodeId::NIL), position);
-            // Whether other jobs than services lack an allocation is evident from their evaluations.
-            if working.binary_search(&(index, node)).is_ok()
-                || !has_count && alloc.is_none_or(Allocation::terminal)
-            {
+            // Whether other jobs than services lack an allocation is mostly evident from their evaluations.
+            let is_evident = |alloc: &Allocation| alloc.terminal() && !has_left_unseen_gap(job, alloc);
+            if working.binary_search(&(index, node)).is_ok() || !has_count && alloc.is_none_or(is_evident) {
                 continue;
             }
             let sign = match alloc {
                 Some(alloc) if has_plan && super::maintenance::planned_gap(state, alloc).is_some() => None,
                 Some(alloc) => of_alloc(state, group, alloc, !working.is_empty()),
-                None => Some(Sign::lazy(ConditionKind::NotRunning, move || {
-                    reason::of_empty_place(state, job, group)
-                })),
+                None => Some(Sign {
+                    gap: Gap::Unplanned,
+                    ..Sign::lazy(ConditionKind::NotRunning, move || reason::of_empty_place(state, job, group))
+                }),
             };
             signs.extend(sign.map(|sign| Sign { timer: Timer::Place(number, index, node), ..sign }));
         }
     }
+}
+
+/// True if an operator has stopped a system job's allocation, and none follows. No evaluation shows that gap.
+fn has_left_unseen_gap(job: &Job, alloc: &Allocation) -> bool {
+    job.kind == JobType::System
+        && alloc.terminal()
+        && alloc.next_allocation.is_nil()
+        && alloc.is_of(job)
+        && alloc.stopped_by_operator()
 }
 
 fn follows_a_failure(state: &State, open: &Deployment) -> bool {
@@ -201,17 +234,19 @@ fn of_alloc<'a>(
 ) -> Option<Sign<'a>> {
     let defect = Defect::of(state, alloc)?;
     let kind = defect.kind();
-    let patience_ns = match kind {
-        ConditionKind::CannotStart | ConditionKind::Unknown => PATIENCE_NS,
+    let start_ns = match kind {
+        ConditionKind::CannotStart | ConditionKind::Unknown => None,
         // A prestart task may be most of the work.
         _ if alloc.job.kind.runs_to_completion() && alloc.client_status == ClientStatus::Running => {
             return None;
         }
-        _ if alloc.job.kind.runs_to_completion() => START_NS,
-        _ if others_work => planned_start_ns(state, group, alloc).unwrap_or(0).max(PATIENCE_NS),
-        _ => PATIENCE_NS,
+        _ if alloc.job.kind.runs_to_completion() => Some(START_NS),
+        _ if others_work => planned_start_ns(state, group, alloc),
+        _ => None,
     };
-    Some(Sign { patience_ns, ..Sign::lazy(kind, move || defect.reason(state, alloc)) })
+    let gap = if start_ns.is_some() { Gap::Planned } else { Gap::Unplanned };
+    let patience_ns = start_ns.unwrap_or(0).max(PATIENCE_NS);
+    Some(Sign { gap, patience_ns, ..Sign::lazy(kind, move || defect.reason(state, alloc)) })
 }
 
 /// The time that an update, a move or a rolling restart gives this allocation to become healthy.

@@ -247,3 +247,17 @@ fn a_dead_link_and_a_kill_for_memory_are_stored_only_when_all_servers_know_them(
     until(&mut story, "api", ConditionKind::OutOfMemory);
     assert_eq!(link(&story), Some((ConditionKind::LinkDown, true)));
 }
+
+#[test]
+fn short_faults_in_a_row_add_up_unless_they_are_the_churn_of_a_large_job() {
+    for (places, seconds, is_recorded) in [(3, 20, true), (16, 5, false)] {
+        let mut story = with_ports();
+        let web = story.deploy(&format!("web checked count={places}"));
+        for alloc in web.live() {
+            story.step("heal");
+            story.hang(alloc);
+            story.step(&format!("wait {seconds}"));
+        }
+        assert_eq!(story.see("web").condition.is_some(), is_recorded, "{places} places");
+    }
+}
