@@ -103,6 +103,8 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             && state.allocs_of_node(node.id).next().is_none()
             && state.awaited_volume(node).is_none()
             && !(node.owes_inventory && *do_jobs_bring_volumes)
+            // As a stranger it would be asked again, and bring back what was stopped and collected since the restore.
+            && (node.owes_inventory || !state.asks_strangers(ages.wall_ns))
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();
     collect

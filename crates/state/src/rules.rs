@@ -182,6 +182,8 @@ pub enum Rule {
     FailuresAreFinal,
     /// `alloc stop` leaves an allocation whose job was stopped without a successor. Before, its place came back.
     StoppedJobsLeaveNoGap,
+    /// A late node's newer version counts also if its allocation has been given up. Before, the backup's version went on.
+    LateVersionsCount,
 }
 
 impl Rule {
@@ -268,6 +270,7 @@ impl Rule {
             | ReplacedMountsAreReleased
             | FailuresAreFinal
             | StoppedJobsLeaveNoGap
+            | LateVersionsCount
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

@@ -33,7 +33,14 @@ impl Tx<'_> {
         let mut alloc = match &stored {
             None if is_since_restore && self.has_rule(Rule::CollectedWorkStaysAway) => return,
             Some(own) if own.node_id != node.id || own.job_key() != job.key() => return,
-            Some(own) if own.alloc_modify_index >= found.alloc.alloc_modify_index => Allocation::clone(own),
+            Some(own) if own.alloc_modify_index >= found.alloc.alloc_modify_index => {
+                // The servers may have given it up before they heard of its update in place.
+                let is_newer = own.job.job_modify_index < self.before_restore(job.job_modify_index);
+                if is_newer && self.has_rule(Rule::LateVersionsCount) {
+                    self.version_for(found, job);
+                }
+                Allocation::clone(own)
+            }
             _ => match self.as_node_has_it(node, found, job, stored.as_deref()) {
                 Some(alloc) => alloc,
                 None => return,
