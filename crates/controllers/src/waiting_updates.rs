@@ -83,7 +83,9 @@ fn may_go_on(state: &State, job: &Job, now_ns: i64) -> bool {
             || state.services_of_alloc(alloc.id).any(|service| service.changed_index() > seen_index)
             || state.node(alloc.node_id).is_some_and(|node| node.modify_index > seen_index)
     };
-    if state.allocs_of_job(&key).all(|alloc| alloc.terminal() || alloc.is_of(job)) {
+    let is_left =
+        |alloc: &Allocation| !alloc.is_of(job) && (!alloc.terminal() || alloc.awaits_rescheduling());
+    if !state.allocs_of_job(&key).any(|alloc| is_left(alloc)) {
         return false;
     }
     let places = LazyCell::new(|| Places::at(state, job, now_ns));

@@ -2,9 +2,9 @@
 //! would decide, and so cannot disagree with it.
 
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
-use model::{AllocId, Job};
+use model::{AllocId, Allocation, Job, JobType};
 use sorting::Inserted;
 use state::State;
 
@@ -41,9 +41,16 @@ impl Places {
         };
         let mut changes = reconcile(&input);
         let waits = changes.iter_mut().filter_map(|group| group.wait.take()).collect();
-        let has_update_step = changes
-            .iter()
-            .any(|group| !group.in_place.is_empty() || group.places.iter().any(Place::is_updated_now));
+        // The failure of a system job's allocation makes no evaluation.
+        let follows_a_failure = |place: &Place| {
+            let has_failed = |last: &Arc<Allocation>| last.awaits_rescheduling() && !last.is_of(job);
+            job.kind == JobType::System
+                && place.request().is_some_and(|wanted| wanted.older_version.is_none())
+                && state.alloc(place.alloc_id).is_some_and(has_failed)
+        };
+        let is_step = |place: &Place| place.is_updated_now() || follows_a_failure(place);
+        let has_update_step =
+            changes.iter().any(|group| !group.in_place.is_empty() || group.places.iter().any(is_step));
         let groups = changes.into_iter().map(|group| (group.name, group.places)).inserted();
         Places { groups, waits, has_update_step, now_ns, of_alloc: OnceLock::new() }
     }
@@ -67,7 +74,7 @@ impl Places {
     }
 
     /// The place for which an allocation stands.
-    pub fn of_alloc(&self, alloc: &model::Allocation) -> Option<&Place> {
+    pub fn of_alloc(&self, alloc: &Allocation) -> Option<&Place> {
         let positions = self.of_alloc.get_or_init(|| {
             let all =
                 self.groups.values().flat_map(|places| places.iter().map(|place| place.alloc_id).zip(0..));

@@ -9,7 +9,7 @@ use sorting::{Inserted, SliceOrder};
 
 use super::PlanBuilder;
 use super::quota::QuotaCheck;
-use crate::reconcile::{GroupChanges, PlacementRequest};
+use crate::reconcile::{GroupChanges, PlacementRequest, Urgency};
 use crate::stack::{PlacementHints, Refused, Stack};
 
 /// Limit on placement passes that are repeated because a replacement did not fit.
@@ -52,7 +52,7 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
-    /// The places that are empty or out of reach and got no allocation, in each group that still runs an older version.
+    /// The places that are empty, drained or out of reach and got no allocation, in each group that still runs an older version.
     pub(super) fn places_without_room(
         &self,
         job: &Job,
@@ -67,7 +67,10 @@ impl<'a> PlanBuilder<'a> {
         let is_away =
             |id| self.state.alloc(id).is_some_and(|alloc| alloc.client_status == ClientStatus::Unknown);
         let is_empty = |request: &&PlacementRequest| {
-            !request.canary && request.only.is_none() && self.replaced(request).is_none_or(is_away)
+            let is_drained = request.urgency == Urgency::Migration && request.older_version.is_some();
+            !request.canary
+                && request.only.is_none()
+                && (is_drained || self.replaced(request).is_none_or(is_away))
         };
         let mut missing: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         for group in changes.iter().filter(|group| updated.contains(group.name.as_str())) {

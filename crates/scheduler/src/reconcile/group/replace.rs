@@ -163,7 +163,9 @@ impl<'a> GroupReconciler<'a> {
         wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
         let may_break =
             || needs_replacing(alloc, job, group) || !alloc.is_of(job) && has_new_checks(alloc, group);
-        if self.outset.max_parallel.is_some() && !self.trusted && may_break() {
+        // The new version may be the operator's way to give a protected allocation a node.
+        let is_stuck = || is_spared && at.gate.advances() && self.outset.finds_no_room(at.index);
+        if self.outset.max_parallel.is_some() && !self.trusted && may_break() && !is_stuck() {
             wanted.older_version = self.version_of(alloc);
             // The update may have waited for room for this very place, and then nothing else would take it up again.
             if at.gate.advances() {
