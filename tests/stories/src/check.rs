@@ -20,6 +20,7 @@ mod restarts;
 mod restores;
 mod room;
 mod silence;
+mod starts;
 mod stops;
 mod success;
 mod turn;
@@ -313,6 +314,12 @@ fn has_succeeded(alloc: &Allocation) -> bool {
 
 fn has_failed(alloc: &Allocation) -> bool {
     (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
+}
+
+/// True if it has failed, and its job has not been stopped since. A job begins again with empty places.
+fn leaves_failed_place(state: &State, alloc: &Allocation) -> bool {
+    let is_later_stop = |job: &Arc<Job>| job.stop && job.job_modify_index > alloc.modify_index;
+    has_failed(alloc) && !state.job_versions(&alloc.job_key()).iter().any(is_later_stop)
 }
 
 fn is_forced(drain: &model::DrainStrategy, now_ns: i64) -> bool {

@@ -113,7 +113,7 @@ impl Checker {
             let is_member = |other: &Allocation| {
                 !removed.contains(&other.id)
                     && (is_wanted(other)
-                        || super::has_failed(other) && !has_failed_before_a_stop(state, other)
+                        || super::leaves_failed_place(state, other)
                         || other.is_held() && keeps_its_place(state, other))
                     && other.job_create_index == job.create_index
             };
@@ -256,12 +256,6 @@ fn keeps_its_place(state: &State, alloc: &Allocation) -> bool {
     // The version at the time of its stop may have kept it only until a promotion.
     let since = if later == 0 { &[] } else { &versions[..versions.len().min(later + 1)] };
     !since.iter().any(|job| is_surplus(job, alloc))
-}
-
-/// True if the job has been stopped since. It then begins with empty places.
-fn has_failed_before_a_stop(state: &State, alloc: &Allocation) -> bool {
-    let versions = state.job_versions(&alloc.job_key());
-    versions.iter().any(|job| job.stop && job.job_modify_index > alloc.modify_index)
 }
 
 fn will_surge(job: &Job, alloc: &Allocation) -> bool {

@@ -23,7 +23,7 @@ excuses! {
     LowerCount: "to a lower count",
     AwaitsOperator: "What waits for you needs attention although it works",
     WaitsAsAsked: "A version that waits for another job or in a queue does not fall short",
-    CanariesStart: "has until its `healthy_deadline`, while another of its group works",
+    PlannedStart: "has until its `healthy_deadline`, while another of its group works",
     EarlyElection: "An election in that first minute begins the minute again",
     NoLimit: "to `max_parallel = 0`",
     Overruled: "an operator's `job proceed`",

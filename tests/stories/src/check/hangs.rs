@@ -120,7 +120,9 @@ impl Checker {
             let surges = allocs_of(state, job.key()).any(|alloc| alloc.surges() && is_wanted(alloc));
             // The group is larger than its count until a promotion or a restore's decision, and the drain waits for all of it.
             let leaves_gap = |other: &Allocation| {
-                other.task_group == alloc.task_group && !is_canary(other) && has_failed(other)
+                other.task_group == alloc.task_group
+                    && !is_canary(other)
+                    && (has_failed(other) || is_wanted(other) && !runs(state, other))
             };
             let lacks_surplus = (is_blocked(state, job)
                 || allocs_of(state, job.key()).any(|other| leaves_gap(other)))

@@ -82,7 +82,10 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
                 group_of(state, alloc)
                     .filter(|other| other.id != alloc.id && (is_wanted(other) || super::has_failed(other)))
             };
-            let count = job.group(&alloc.task_group).map_or(0, |group| group.count);
+            // After a restore, the version that is kept may ask for more.
+            let kept = job.kept_version().map(|_| &alloc.job);
+            let counts = kept.into_iter().chain([job]).filter_map(|own| own.group(&alloc.task_group));
+            let count = counts.map(|group| group.count).max().unwrap_or(0);
             let is_settled =
                 |other: &Allocation| serves(state, other) && !other.is_moving() && verdict(other).is_some();
             (super::on_every_node(job) || others().count() as i64 + 1 >= count)

@@ -7,6 +7,7 @@ use model::{DeploymentStatus, FeatureLevel, Job, JobType, TaskGroup};
 use scheduler::explain::{Health, job_condition, node_condition};
 use state::State;
 
+use super::starts::lacks_only_what_starts;
 use super::{Checker, Excuse, allows, is_of};
 use crate::SECOND_NS;
 use crate::accident::Accidents;
@@ -79,11 +80,15 @@ impl Checker {
                     Some(Excuse::FailingPlugin)
                 }
                 true => self.awaits_operator(state, job, machines, now_ns).then_some(Excuse::AwaitsOperator),
-                false if job.hold.is_some() => Some(Excuse::WaitsAsAsked),
-                false => (!has_loop && lacks_only_what_follows_canaries(state, job, machines, now_ns))
-                    .then_some(Excuse::CanariesStart),
+                false => job.hold.is_some().then_some(Excuse::WaitsAsAsked),
             };
-            let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
+            let lasted_ns = self.silence.note(&name, excuse, works, now_ns);
+            let is_starting = || !works && !has_loop && lacks_only_what_starts(state, job, machines, now_ns);
+            if Excuse::PlannedStart.covers(is_starting()) {
+                self.silence.pause(&name);
+                continue;
+            }
+            let Some(lasted_ns) = lasted_ns else { continue };
             // This is the answer under test.
             let condition = job_condition(state, job);
             let health = Health::of(state, job, summary);
@@ -207,6 +212,11 @@ impl Ledger {
         self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
     }
 
+    /// Leaves this second out of the time that something has lasted.
+    fn pause(&mut self, name: &str) {
+        self.truth.entry(name.to_owned()).and_modify(|(_, since_ns)| *since_ns += SECOND_NS);
+    }
+
     fn forget(&mut self, name: &str) {
         self.truth.remove(name);
         self.told.remove(name);
@@ -242,26 +252,8 @@ fn held_members<'a>(state: &'a State, job: &Job) -> Vec<&'a model::Allocation> {
     all.filter(|alloc| alloc.is_held() && has_place(alloc)).collect()
 }
 
-/// True if the job's canaries have no verdict yet, and it lacks only what a higher count adds after their promotion.
-fn lacks_only_what_follows_canaries(state: &State, job: &Job, machines: &[Machine], now_ns: i64) -> bool {
-    let own = || {
-        super::allocs_of(state, job.key()).filter(|alloc| super::is_wanted(alloc) || super::has_failed(alloc))
-    };
-    let mut canaries = own().filter(|alloc| super::is_canary(alloc) && is_of(job, alloc)).peekable();
-    let has_all_it_had = |group: &TaskGroup| {
-        let places = own().filter(|alloc| alloc.task_group == group.name && !super::is_canary(alloc));
-        let had = places.map(|alloc| &alloc.name).collect::<BTreeSet<_>>().len() as i64;
-        let as_before = TaskGroup { count: had.max(1).min(group.count), ..group.clone() };
-        is_whole(state, job, &as_before, machines, &[], now_ns)
-    };
-    job.kind == JobType::Service
-        && canaries.peek().is_some()
-        && canaries.all(|canary| super::is_wanted(canary) && super::verdict(canary).is_none())
-        && job.task_groups.iter().all(has_all_it_had)
-}
-
 /// True if as many processes answer as the group wants. Those of `held` count as if they did.
-fn is_whole(
+pub(super) fn is_whole(
     state: &State,
     job: &Job,
     group: &TaskGroup,
@@ -295,7 +287,7 @@ fn is_whole(
     if job.kind == JobType::Service {
         let present = || {
             let own = super::allocs_of(state, job.key()).filter(|alloc| alloc.task_group == group.name);
-            own.filter(|alloc| super::is_wanted(alloc) || super::has_failed(alloc))
+            own.filter(|alloc| super::is_wanted(alloc) || super::leaves_failed_place(state, alloc))
                 .map(|alloc| &alloc.name)
                 .collect::<BTreeSet<_>>()
                 .len() as i64
@@ -319,7 +311,11 @@ fn is_whole(
         });
         let is_wanted =
             has_one || !awaits_turn && state.node(machine.id).is_some_and(|node| super::takes(group, node));
-        !is_wanted || answering(machine).len() as i64 >= group.count
+        let held = held.iter().filter(|alloc| {
+            alloc.task_group == group.name && alloc.node_id == machine.id && super::is_wanted(alloc)
+        });
+        let names = answering(machine).into_iter().chain(held.map(|alloc| alloc.name.clone()));
+        !is_wanted || names.collect::<BTreeSet<_>>().len() as i64 >= group.count
     })
 }
 
