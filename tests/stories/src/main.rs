@@ -100,6 +100,8 @@ fn tell_many(arguments: &Arguments) -> bool {
             }
             let seed = arguments.first + number;
             if let Err(breach) = tell(&invent(seed), false) {
+                // At once, because a search is long and the shrinking of one story can take many minutes.
+                println!("seed {seed}: {breach}");
                 found
                     .lock()
                     .expect("no thread panics with the lock")
