@@ -53,7 +53,16 @@ impl<'a> Survey<'a> {
             let before = last
                 .filter(|alloc| alloc.job_create_index == self.job.create_index && !alloc.is_of(self.job));
             let stable = || self.input.state.revisions(self.job).stable_with(&self.group.name);
-            let older = self.incumbent.or(before).map(|alloc| alloc.job_version).or_else(stable);
+            // A job that was stopped has nothing to keep running until its new version may begin.
+            let was_stopped = |version: &u64| {
+                let versions = self.input.state.job_versions(self.input.key);
+                versions.iter().any(|later| later.stop && later.version > *version)
+            };
+            let former = || {
+                let version = before.map(|alloc| alloc.job_version).or_else(stable);
+                version.filter(|version| gate.has_begun() || !was_stopped(version))
+            };
+            let older = self.incumbent.map(|alloc| alloc.job_version).or_else(former);
             wanted.older_version = older.filter(|_| !keeps_new);
         }
         self.canaries += i64::from(wanted.canary);
