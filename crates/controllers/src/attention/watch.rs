@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::FeatureLevel;
 use model::condition::{Condition, ConditionKind, Conditions};
 use model::injected_faults::{self, Bug};
-use scheduler::explain::{PATIENCE_NS, Sign, Timer};
+use scheduler::explain::{Gap, PATIENCE_NS, Sign, Timer};
 use sorting::Inserted;
 
 use super::SECOND_NS;
@@ -72,9 +72,12 @@ impl Watch {
             let open = signs.iter().find(|sign| sign.timer != Timer::Maintenance);
             each.extend(open.map(|sign| Condition { reason: (sign.reason)(), ..planned.clone() }));
         }
+        // Another fault may have begun in the good minute, and a new leader has not watched it for long.
+        let has_gap = signs.iter().any(|sign| sign.gap == Gap::Unplanned);
+        let well_ns = WELL_NS + if has_gap { PATIENCE_NS } else { 0 };
         for old in before {
             if each.iter().all(|new| new.kind != old.kind) {
-                each.extend(in_its_good_minute(old, now, &mut timers));
+                each.extend(in_its_good_minute(old, well_ns, now, &mut timers));
             }
         }
         each.retain(|condition| condition.kind.needs_level() <= level);
@@ -165,13 +168,13 @@ impl Watch {
 }
 
 /// What stays of a condition whose signs are gone. Adds to `timers` for how long.
-fn in_its_good_minute(old: Condition, now: Now, timers: &mut Vec<i64>) -> Option<Condition> {
+fn in_its_good_minute(old: Condition, well_ns: i64, now: Now, timers: &mut Vec<i64>) -> Option<Condition> {
     if !old.kind.may_recur() || old.is_acknowledged {
         return None;
     }
     let well_since_ns = if old.well_since_ns == 0 { now.wall_ns } else { old.well_since_ns };
     // The leader that wrote this time may have had another clock.
-    let rest_ns = WELL_NS.saturating_sub_unsigned(now.wall_ns.abs_diff(well_since_ns));
+    let rest_ns = well_ns.saturating_sub_unsigned(now.wall_ns.abs_diff(well_since_ns));
     timers.push(rest_ns);
     let stays = rest_ns > 0 || injected_faults::is_active(Bug::ConditionNeverClears);
     stays.then_some(Condition { well_since_ns, ..old })
