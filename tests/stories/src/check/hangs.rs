@@ -122,7 +122,7 @@ impl Checker {
             let leaves_gap = |other: &Allocation| {
                 other.task_group == alloc.task_group
                     && !is_canary(other)
-                    && (has_failed(other) || is_wanted(other) && !runs(state, other))
+                    && (has_failed(other) || other.is_held() || is_wanted(other) && !runs(state, other))
             };
             let lacks_surplus = (is_blocked(state, job)
                 || allocs_of(state, job.key()).any(|other| leaves_gap(other)))
