@@ -250,7 +250,7 @@ fn a_dead_link_and_a_kill_for_memory_are_stored_only_when_all_servers_know_them(
 
 #[test]
 fn short_faults_in_a_row_add_up_unless_they_are_the_churn_of_a_large_job() {
-    for (places, seconds, is_recorded) in [(3, 20, true), (11, 5, false)] {
+    for (places, seconds, is_recorded) in [(3, 16, true), (11, 3, false)] {
         let mut story = with_ports();
         let web = story.deploy(&format!("web checked count={places}"));
         for alloc in web.live() {
