@@ -51,11 +51,9 @@ impl Checker {
             // plan may be applied just after the promotion.
             let has_canaries =
                 |group: &TaskGroup| group.update.as_ref().is_some_and(|update| update.canary > 0);
-            let has_dependencies = !job.depends_on.is_empty()
-                || job.task_groups.iter().any(|group| !group.depends_on.is_empty());
             let waits = job.multiregion.is_some()
                 || job.kept_version().is_some()
-                || has_dependencies && job.task_groups.iter().any(has_canaries)
+                || job.dependencies().next().is_some() && job.task_groups.iter().any(has_canaries)
                 || self.deployments_of(job).any(|deployment| {
                     deployment.task_groups.values().any(|group| group.desired_canaries > 0)
                 });
