@@ -25,7 +25,7 @@ pub(super) fn missing(now_ns: i64, names: &BTreeSet<String>) -> TaskEvent {
         0 => String::new(),
         more => format!(", and {more} more"),
     };
-    event(EventKind::Template, now_ns, format!("Missing: {}{more}", shown.join(", ")))
+    event(EventKind::Template, now_ns, format!("{}{}{more}", TaskEvent::MISSING, shown.join(", ")))
 }
 
 /// The templates of a running task lack this data, or none any more.

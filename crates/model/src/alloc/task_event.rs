@@ -62,6 +62,8 @@ impl TaskEvent {
     pub const OOM_KILLS: &str = "oom_kills";
     /// How the reason of a restart by `alloc restart` or `job restart` begins.
     pub const BY_USER: &str = "User requested";
+    /// How the text of an event about the missing data of templates begins.
+    pub const MISSING: &str = "Missing: ";
 
     /// An event with the text that the CLI shows.
     pub fn new(kind: EventKind, time_ns: i64, display_message: String) -> Self {

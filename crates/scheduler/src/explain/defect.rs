@@ -1,7 +1,7 @@
 //! Says whether an allocation that should run does its work, whatever the cause.
 
 use model::condition::ConditionKind;
-use model::{Allocation, ClientStatus, EventKind, TaskRunState, TaskState};
+use model::{Allocation, ClientStatus, EventKind, TaskEvent, TaskRunState, TaskState};
 use state::State;
 
 use super::checks::{FailingCheck, failing_checks, is_judged_by_checks};
@@ -97,7 +97,8 @@ impl<'a> Defect<'a> {
                     TaskRunState::Running => "has to end before the others start",
                     _ => "does not run",
                 };
-                let last = task.events.last().map(|event| format!(" {}.", quoted(&event.display_message)));
+                let last = awaited_data(task).or(task.events.last());
+                let last = last.map(|event| format!(" {}.", quoted(&event.display_message)));
                 format!("Task {name} of {who} {what}.{}", last.unwrap_or_default())
             }
             Defect::Unseen(task) => format!(
@@ -200,8 +201,16 @@ fn idle_task(alloc: &Allocation) -> Option<(&str, &TaskState)> {
 }
 
 fn awaits_template(task: &TaskState) -> bool {
-    task.state == TaskRunState::Pending
-        && task.events.last().is_some_and(|event| event.kind == EventKind::Template)
+    awaited_data(task).is_some()
+}
+
+/// The event that names the data without which the task cannot start.
+fn awaited_data(task: &TaskState) -> Option<&TaskEvent> {
+    // The other events of this kind tell of the turns of a rolling restart, which pass whatever the task waits for.
+    let last = task.events.iter().rfind(|event| {
+        event.kind != EventKind::Template || event.display_message.starts_with(TaskEvent::MISSING)
+    });
+    last.filter(|event| task.state == TaskRunState::Pending && event.kind == EventKind::Template)
 }
 
 fn is_paused(task: &TaskState) -> bool {

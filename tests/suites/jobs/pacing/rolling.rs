@@ -121,9 +121,12 @@ async fn wait_after_a_crash(rules: &str) {
     let web = reader(&site, "[ $V = bad ] && exit 1; exec sleep 3600");
     site.deploy(&web.with(update(r#"min_healthy_time = "3s""#)).with(rules)).await;
     set(&site, "bad").await;
-    site.prints("job wait web", 1, "has stopped").await;
+    let (exit, text) = site.command("job wait web").await;
+    assert_eq!((exit, text.matches("has stopped").count()), (1, 1), "{text}");
+    assert!(!text.contains("waits for the data of a template"), "{text}");
     set(&site, "good").await;
-    site.prints("job wait web", 0, "has reached").await;
+    let (exit, text) = site.command("job wait web").await;
+    assert!(exit == 0 && !text.contains("was unhealthy after its restart"), "{text}");
     assert_eq!(site.words("starts").last().unwrap(), "good");
 }
 

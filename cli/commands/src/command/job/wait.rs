@@ -121,13 +121,17 @@ async fn until_reached(
             continue;
         }
         let may_recover = suspects.may_recover(client, &job).await?;
-        if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty() && !may_recover)) {
+        if let Some(why) = failed.as_ref().or(Some(&job.halted).filter(|why| !why.is_empty() && !may_recover))
+        {
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));
         }
         let before = std::mem::take(waits);
         for notice in job.notices.iter().filter(|notice| notice.outlook != Outlook::Note) {
             let text = visible(&notice.text).into_owned();
+            // Only a stop that the newest data may have ended gets here, and the failure names it if it lasts.
+            let may_be_over = notice.text == job.halted;
             if matches!(notice.outlook, Outlook::Attention | Outlook::Stopped)
+                && !may_be_over
                 && !verbose
                 && !before.contains(&text)
             {
