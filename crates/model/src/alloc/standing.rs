@@ -78,8 +78,12 @@ impl Allocation {
     pub fn is_kept_beyond_count(&self) -> bool {
         // A higher count after a failure adds allocations of the stable version, beyond that version's own count.
         let is_older_than_its_version = self.create_index < self.job.job_modify_index;
+        is_older_than_its_version && self.is_beyond_own_count()
+    }
+
+    /// True if it is no canary, and its own version's count does not reach its index.
+    pub fn is_beyond_own_count(&self) -> bool {
         !self.is_canary()
-            && is_older_than_its_version
             && self.group().is_some_and(|group| self.index() >= Some(group.count.unsigned_abs()))
     }
 

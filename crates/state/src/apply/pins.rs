@@ -237,11 +237,12 @@ impl Tx<'_> {
         let taken: BTreeSet<&String> = live.iter().map(|alloc| &alloc.name).inserted();
         let (mut changes, mut indexes) = (Changes::default(), BTreeMap::new());
         for alloc in
-            live.iter().filter(|alloc| alloc.is_kept_beyond_count() && self.state.pin_of(alloc).is_some())
+            live.iter().filter(|alloc| alloc.is_beyond_own_count() && self.state.pin_of(alloc).is_some())
         {
             let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
             // A higher count after a failure asks for the name again, and leaves the allocation in its version.
-            if self.has_rule(Rule::ScalingKeepsFailure) && alloc.index() < Some(count) {
+            let is_asked_for = alloc.index() < Some(count) || !alloc.is_kept_beyond_count();
+            if self.has_rule(Rule::ScalingKeepsFailure) && is_asked_for {
                 continue;
             }
             let indexes = indexes.entry(&alloc.task_group).or_insert(0..count);
