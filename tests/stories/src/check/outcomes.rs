@@ -14,7 +14,9 @@ pub(super) fn unreported(state: &State, facts: &mut Facts) {
     for (_, job, _) in state.jobs() {
         let is_batch = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
         let is_over = || {
-            let done = allocs_of(state, job.key()).filter(|alloc| is_of(job, alloc) && has_succeeded(alloc));
+            // An operator's stop asks for the work again, unless the node then reports that it had ended.
+            let done = allocs_of(state, job.key())
+                .filter(|alloc| is_of(job, alloc) && has_succeeded(alloc) && !alloc.stopped_by_operator());
             let names: BTreeSet<_> = done.map(|alloc| &alloc.name).collect();
             !names.is_empty()
                 && names.len() as i64 == job.task_groups.iter().map(|group| group.count).sum::<i64>()

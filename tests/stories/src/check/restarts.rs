@@ -67,7 +67,10 @@ impl Checker {
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
     let waits =
         |alloc: &Allocation| alloc.restart().wanted > alloc.restart().judged.max(alloc.restart().given_up);
-    for alloc in state.allocs().filter(|alloc| waits(alloc) && runs(state, alloc)) {
+    // A node reports the allocation's own end later than its task's, if it cannot unmount a volume.
+    let has_a_task =
+        |alloc: &Allocation| alloc.task_states.values().any(|task| task.state != model::TaskRunState::Dead);
+    for alloc in state.allocs().filter(|alloc| waits(alloc) && runs(state, alloc) && has_a_task(alloc)) {
         let holds_up = |other: &Allocation| {
             let is_open = other.restart().suspect
                 || other.id != alloc.id && other.restart().granted > other.restart().judged;
