@@ -231,7 +231,7 @@ impl<'a> GroupReconciler<'a> {
         self.changes.updates.reschedule_now += 1;
         let rescheduled = Some(Rescheduled { time_ns: input.now_ns, delay_ns });
         let instead_of = alloc.awaits_rescheduling().then(|| input.stop_of(alloc, Leaving::Rescheduled));
-        Course::starts(PlacementRequest { rescheduled, instead_of, ..self.successor(at, alloc) })
+        Course::starts(PlacementRequest { rescheduled, instead_of, ..self.successor_on_left_data(at, alloc) })
     }
 
     /// One evaluation serves all that are due within a few seconds, so a delay may end before `at_ns`. `None` once that
