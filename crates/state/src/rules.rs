@@ -123,8 +123,8 @@ pub enum Rule {
     DataAwaitsLateNodes,
     /// After a restore, a job with data that the backup lacks runs on. Before, it was stopped.
     NewJobsWithDataStay,
-    /// Lost batch work keeps its job alive while the evaluation that replaces it is open. Before, the job was dead for a
-    /// moment if that evaluation's first plan did not fit, and lost its place in a queue.
+    /// Lost or failed batch work keeps its job alive while the timer of a silent node is to replace it. Before, the job
+    /// was dead until that replacement, and lost its place in a queue.
     LostWorkAwaitsItsTimer,
     /// A pause evaluates a job that lacks room, because its older version may fit. Before, that waited for another change.
     PausesAreEvaluated,

@@ -55,14 +55,19 @@ impl State {
             let may_be_replaced = |alloc: &Allocation| {
                 alloc.is_of(job) && alloc.next_allocation.is_nil() && !alloc.is_last_attempt()
             };
-            let is_lost = |alloc: &Allocation| {
-                self.has_rule(Rule::LostWorkAwaitsItsTimer)
-                    && alloc.leaving() == Some(model::alloc::Leaving::Lost)
-                    && open().any(|timer| timer.wait_until_ns <= alloc.modify_time_ns)
+            let is_served_by = |alloc: &Allocation, timer: &Evaluation| match alloc.leaving() {
+                Some(Leaving::Lost) => timer.wait_until_ns <= alloc.modify_time_ns,
+                // A failure gets no timer of its own if that of an earlier silence comes in time.
+                _ => alloc.awaits_rescheduling() && timer.id == alloc.follow_up_eval,
+            };
+            let awaits_timer = |alloc: &Allocation| {
+                reschedules
+                    || self.has_rule(Rule::LostWorkAwaitsItsTimer)
+                        && open().any(|timer| is_served_by(alloc, timer))
             };
             !self
                 .allocs_of_job(&key)
-                .any(|alloc| alloc.occupies() || (reschedules || is_lost(alloc)) && may_be_replaced(alloc))
+                .any(|alloc| alloc.occupies() || awaits_timer(alloc) && may_be_replaced(alloc))
         };
         job.kind.runs_to_completion()
             && self.has_rule(Rule::FinishedWorkAwaitsNoTimer)
