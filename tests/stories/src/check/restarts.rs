@@ -46,7 +46,8 @@ impl Checker {
         // The end of a surge is a stop that only waits for its evaluation, and so is `alloc stop` on a node that gets no
         // other allocation of the system job, or of a canary. Such a turn no longer takes a member away.
         let has_no_place = |other: &Allocation| {
-            super::on_every_node(job) && state.node(other.node_id).is_some_and(|node| node.drain.is_some())
+            let is_drained = state.node(other.node_id).is_some_and(|node| node.drain.is_some());
+            super::on_every_node(job) && (is_drained || !super::in_contact(state, other.node_id))
         };
         let is_relieved = |other: &Allocation| {
             (other.surges() || has_no_place(other) || is_canary(other))
