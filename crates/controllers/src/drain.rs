@@ -127,11 +127,14 @@ impl Drainer {
         if state.has_rule(Rule::StopsShareOneBudget) {
             jobs.extend(state.jobs_with_open_rounds().cloned());
         }
+        // Each job asks this for all its allocations, and a search of the state's nodes costs several times as much.
+        let is_draining = |id: &NodeId| state.node(*id).is_some_and(|node| node.drain.is_some());
+        let draining = Vec::from_iter(self.nodes.iter().copied().filter(is_draining));
         for job in &jobs {
             if drains.allocs.len() + drains.moves.begin.len() + drains.moves.restart.len() > max {
                 break;
             }
-            let drained = of_job(state, job, now_ns, &mut drains.moves);
+            let drained = of_job(state, &draining, job, now_ns, &mut drains.moves);
             drains.allocs.extend(drained.into_iter().filter(|id| !needed.contains(id)));
         }
         if drains.allocs.len() > max {
@@ -143,8 +146,14 @@ impl Drainer {
     }
 }
 
-/// Returns the allocations that leave draining nodes now, and adds the job's other steps.
-fn of_job(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -> Vec<AllocId> {
+/// Returns the allocations that leave draining nodes now, and adds the job's other steps. `draining` is sorted.
+fn of_job(
+    state: &State,
+    draining: &[NodeId],
+    key: &JobKey,
+    now_ns: i64,
+    steps: &mut MoveSteps,
+) -> Vec<AllocId> {
     // The scheduler stops the allocations of stopped jobs.
     let Some(job) = state.job(key).filter(|job| !job.stop) else {
         return Vec::new();
@@ -153,7 +162,7 @@ fn of_job(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -> Ve
     let known = steps.cancel.len();
     moves::settle(state, job, &allocs, now_ns, steps);
     let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().inserted();
-    let is_drained = |alloc: &Allocation| state.is_on_draining_node(alloc);
+    let is_drained = |alloc: &Allocation| draining.binary_search(&alloc.node_id).is_ok();
     let is_due = |alloc: &Allocation| {
         is_drained(alloc) && protected::obstacle(state, job, alloc).is_none()
             || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
