@@ -66,10 +66,14 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
         events.map(|event| event.display_message.clone()).filter(|text| text.contains("no effect")).collect();
     assert!(warnings.len() == 1 && warnings[0].contains("mac_address"), "{warnings:?}");
 
-    // First the task dies with its holder, then the holder dies alone, and then it is restarted by hand.
+    // First the task dies with its holder, then the holder dies alone, and then each is restarted by hand.
     let (holder, container) = (format!("nomad_init_{id}"), format!("t-{id}"));
-    let commands =
-        [vec!["kill", &holder, &container], vec!["kill", &holder], vec!["restart", "-t0", &holder]];
+    let commands = [
+        vec!["kill", &holder, &container],
+        vec!["kill", &holder],
+        vec!["restart", "-t0", &holder],
+        vec!["restart", "-t0", &container],
+    ];
     for (restarts, command) in (1..).zip(commands) {
         // The agent may be quicker than the second signal, so the engine's answer does not count.
         Command::new("docker").args(command).output().unwrap();

@@ -148,7 +148,7 @@ impl Engine {
     pub(super) async fn wait_while(
         &self,
         container: &str,
-        lasts: fn(&ContainerInspectResponse) -> bool,
+        lasts: impl Fn(&ContainerInspectResponse) -> bool,
     ) -> End {
         let mut unseen = false;
         loop {
@@ -217,6 +217,11 @@ pub(super) fn in_dockers_words<T: serde::de::DeserializeOwned>(error: Error) -> 
 
 pub(super) fn runs(found: &ContainerInspectResponse) -> bool {
     found.state.as_ref().and_then(|state| state.running).unwrap_or(false)
+}
+
+pub(super) fn pid_of(found: &ContainerInspectResponse) -> Option<i32> {
+    let pid = found.state.as_ref()?.pid?;
+    i32::try_from(pid).ok().filter(|pid| *pid > 0)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 use workdir::TaskDirs;
 
-use super::engine::{End, Engine, explain, status, with_retry};
+use super::engine::{End, Engine, explain, pid_of, runs, status, with_retry};
 use super::log_copy::{self, Output};
 use super::log_driver::LineEnds;
 use super::stop_note;
@@ -94,8 +94,10 @@ impl Container {
                 copied.send_replace(output.copy().await);
             })
         });
+        let labels = LogLabels { owner: task.owner.clone(), task: task.task.clone() };
+        let own_labels = labels.clone();
         let attendant = runtime::task::spawn(runtime::task::vital("container-exit", async move {
-            let found = waiting.ended(&container).await;
+            let (found, was_restarted) = process_ended(&own_labels, &waiting, &container, pid).await;
             end.send_replace(true);
             if let Some(copying) = copying {
                 // A copy that was aborted is over too.
@@ -103,7 +105,9 @@ impl Container {
             }
             let image = found.container.as_ref().and_then(|found| found.image.clone());
             let mut exit = ExitResult { output_lost: !*is_whole.borrow(), ..result(found) };
-            if exit.exit_code != 0
+            if was_restarted {
+                exit.message = "the container was restarted outside of Drover".to_owned();
+            } else if exit.exit_code != 0
                 && let Some(mismatch) = other_processor(&waiting, image).await
             {
                 exit.message = format!("{}. Its image {mismatch}", exit.message);
@@ -116,7 +120,7 @@ impl Container {
         }));
         let is_set = |key: &str| task.config.get(key).is_some_and(|value| !value.is_null() && value != "");
         Arc::new(Container {
-            labels: LogLabels { owner: task.owner.clone(), task: task.task.clone() },
+            labels,
             engine: engine.clone(),
             id: id.to_owned(),
             pid,
@@ -135,6 +139,20 @@ impl Container {
     pub(super) fn cgroups(&self) -> Cgroups {
         self.pid.map(|pid| super::cgroups::of(&self.id, pid)).unwrap_or_default()
     }
+}
+
+/// Waits until the container's process with this id has ended. The flag is true if the engine had started another.
+///
+/// After `docker restart` the container may run again before it is seen to have stopped. The agent's knowledge of its
+/// process and its address would then be wrong, so the new process is killed, and the restart policy decides.
+async fn process_ended(labels: &LogLabels, engine: &Engine, id: &str, pid: Option<i32>) -> (End, bool) {
+    let is_another = |found: &_| pid.zip(pid_of(found)).is_some_and(|(known, now)| known != now);
+    let end = engine.wait_while(id, |found| runs(found) && !is_another(found)).await;
+    if !end.container.as_ref().is_some_and(runs) {
+        return (end, false);
+    }
+    signal_with_retry(labels, engine, id, Signal::SIGKILL.as_str()).await;
+    (engine.ended(id).await, true)
 }
 
 /// `signal` is a name or a number.

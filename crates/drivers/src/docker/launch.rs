@@ -7,7 +7,7 @@ use bollard::query_parameters::{CreateContainerOptions, StartContainerOptions};
 use driver_options::docker::Options;
 
 use super::create_request::{ContainerError, describe, refused};
-use super::engine::{explain, status, with_retry};
+use super::engine::{explain, pid_of, status, with_retry};
 use super::handle::{Container, log_spec};
 use super::labels::START;
 use super::{
@@ -24,11 +24,6 @@ const NAME_ATTEMPTS_MAX: i64 = 100;
 fn start_of(found: &ContainerInspectResponse) -> u64 {
     let labels = found.config.as_ref().and_then(|config| config.labels.as_ref());
     labels.and_then(|labels| labels.get(START)).and_then(|start| start.parse().ok()).unwrap_or(0)
-}
-
-fn pid_of(found: &ContainerInspectResponse) -> Option<i32> {
-    let pid = found.state.as_ref()?.pid?;
-    i32::try_from(pid).ok().filter(|pid| *pid > 0)
 }
 
 /// True when it was created and never started.
