@@ -70,7 +70,7 @@ impl StatusReporter {
             None if row.overtime && tasks.all_dead() => (ClientStatus::Complete, model::alloc::OUT_OF_TIME),
             // The servers give up a pending allocation on a silent node, whatever its `disconnect` block says.
             None if halts && was_running && !tasks.all_dead() => {
-                (ClientStatus::Running, "The machine is shutting down")
+                (ClientStatus::Running, model::alloc::SHUTTING_DOWN)
             }
             None => client_status::rollup(tasks.states()),
         };

@@ -166,7 +166,7 @@ impl TaskRow {
     /// Records that the machine shuts down under the running task.
     pub(crate) fn halt(&mut self, now_ns: i64) {
         if !std::mem::replace(&mut self.halting, true) && !self.killing {
-            self.state.push(event::restart_signaled(now_ns, "The machine is shutting down"));
+            self.state.push(event::restart_signaled(now_ns, model::alloc::SHUTTING_DOWN));
         }
     }
 

@@ -237,6 +237,9 @@ pub fn index_in(name: &str) -> Option<u64> {
     name[open + 1..].strip_suffix(']')?.parse().ok()
 }
 
+/// The client description of an allocation whose tasks a shutdown has stopped. Its client status stays `running`.
+pub const SHUTTING_DOWN: &str = "The machine is shutting down";
+
 /// The name of the `index`th allocation of a group.
 pub fn alloc_name(job_id: &str, group: &str, index: u64) -> String {
     format!("{job_id}.{group}[{index}]")

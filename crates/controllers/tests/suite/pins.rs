@@ -2,9 +2,11 @@
 
 mod site;
 
+use model::alloc::SHUTTING_DOWN;
+use model::condition::ConditionKind;
 use model::job::{UpdateStrategy, VolumeRequest};
-use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job};
-use scheduler::explain::{data_warnings, explain, job_condition};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job, TaskRunState, TaskState};
+use scheduler::explain::{data_warnings, explain, job_condition, signs};
 use state::Command;
 
 use site::{Site, changed, db, key};
@@ -32,6 +34,31 @@ fn a_drain_waits_until_one_command_releases_all_volumes() {
     assert!(reason(&site).contains("drover volume claim delete"));
     site.release();
     assert_eq!((site.running(), site.claims()), ("0b".into(), "0b 0b".into()));
+}
+
+#[test]
+fn the_shutdown_of_a_drained_machine_is_no_fault_while_its_node_still_counts_as_connected() {
+    let cases =
+        [(true, SHUTTING_DOWN, false), (false, SHUTTING_DOWN, true), (true, "Tasks are running", true)];
+    for (is_drained, description, is_fault) in cases {
+        let mut site = Site::with(db(|_| {}));
+        if is_drained {
+            site.drain("a", DrainStrategy { deadline_ns: 1, ..DrainStrategy::default() });
+        }
+        let stopped = TaskState { state: TaskRunState::Pending, started_at_ns: 1, ..TaskState::default() };
+        site.cluster.report(AllocUpdate {
+            id: site.alloc(0),
+            client_status: ClientStatus::Running,
+            client_description: description.to_owned(),
+            task_states: [("t".to_owned(), stopped)].into(),
+            ..AllocUpdate::default()
+        });
+        let state = &site.cluster.state;
+        let found = signs(state, state.job(&key()).unwrap(), site.cluster.now_ns).unwrap();
+        let kinds = Vec::from_iter(found.iter().map(|sign| sign.kind));
+        assert_eq!(kinds.contains(&ConditionKind::NotRunning), is_fault, "{description}: {kinds:?}");
+        assert!(is_fault || kinds.contains(&ConditionKind::Maintenance), "{kinds:?}");
+    }
 }
 
 #[test]

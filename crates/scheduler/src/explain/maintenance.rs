@@ -121,8 +121,8 @@ pub(super) fn planned_gap(state: &State, alloc: &Allocation) -> Option<String> {
         return Some(held(alloc));
     }
     let node = state.node(alloc.node_id).filter(|node| node.is_under_maintenance())?;
-    // At a shutdown the agent stops its tasks, and reports them as pending.
     let is_away = node.is_unreachable()
+        || is_shutting_down(state, alloc)
         || matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown | ClientStatus::Pending);
     (is_away && alloc.client_status != ClientStatus::Failed && state.is_protected(alloc)).then(|| {
         format!(
@@ -130,6 +130,12 @@ pub(super) fn planned_gap(state: &State, alloc: &Allocation) -> Option<String> {
             alloc.name, node.name
         )
     })
+}
+
+/// True if its drained machine is being turned off. The node may count as connected for longer than a sign's patience.
+pub(super) fn is_shutting_down(state: &State, alloc: &Allocation) -> bool {
+    &*alloc.client_description == model::alloc::SHUTTING_DOWN
+        && state.node(alloc.node_id).is_some_and(|node| node.is_under_maintenance() && !node.is_unreachable())
 }
 
 pub(super) fn held(alloc: &Allocation) -> String {

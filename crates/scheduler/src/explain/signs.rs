@@ -190,6 +190,7 @@ fn add_gaps<'a>(
             }
             let sign = match alloc {
                 Some(alloc) if has_plan && super::maintenance::planned_gap(state, alloc).is_some() => None,
+                Some(alloc) if super::maintenance::is_shutting_down(state, alloc) => None,
                 Some(alloc) => of_alloc(state, group, alloc, !working.is_empty()),
                 None => Some(Sign {
                     gap: Gap::Unplanned,
