@@ -140,8 +140,10 @@ impl Tx<'_> {
         for (id, transition) in transitions {
             let Some(old) = self.state.alloc(*id).cloned() else { continue };
             let mut alloc = (*old).clone();
-            let has_no_place =
-                old.leaving() == Some(Leaving::JobStopped) && self.has_rule(Rule::StoppedJobsLeaveNoGap);
+            // With `replace = false`, only an operator's stop gives up one that cannot be reached.
+            let has_no_place = old.leaving() == Some(Leaving::JobStopped)
+                && old.client_status != ClientStatus::Unknown
+                && self.has_rule(Rule::StoppedJobsLeaveNoGap);
             if transition.should_migrate() && (old.occupies() || old.awaits_rescheduling()) && !has_no_place {
                 self.note_leaving(&mut alloc, Leaving::of_operator(transition, &old.job.kind));
             }

@@ -43,8 +43,13 @@ impl Checker {
             }
         }
         for alloc in self.given_up.keys().filter_map(|id| state.alloc(*id)) {
+            // A second stop of what `job stop` was ending on a connected node says nothing about a later silence.
+            let came_too_early = alloc.leaving() == Some(model::alloc::Leaving::JobStopped)
+                && alloc.unknown_since_ns() >= Some(self.given_up[&alloc.id]);
             if is_wanted(alloc)
-                || alloc.client_status == ClientStatus::Unknown && !in_contact(state, alloc.node_id)
+                || alloc.client_status == ClientStatus::Unknown
+                    && !in_contact(state, alloc.node_id)
+                    && !came_too_early
             {
                 facts.push(("an allocation that an operator stopped goes on", describe(alloc)));
             }
