@@ -41,7 +41,7 @@ cp crates/model/src/lib.rs target/release/drover
 class Checkout:
     def __init__(self, root: Path) -> None:
         self.root = root
-        shutil.copytree(ROOT / ".ci", root / ".ci")
+        shutil.copytree(ROOT / ".ci", root / ".ci", ignore=shutil.ignore_patterns("soak-receipt"))
         self.write(".ci/soak-stages", STAGES)
         self.write(".gitignore", "/target\n")
         self.write("crates/model/src/lib.rs", "the product")
