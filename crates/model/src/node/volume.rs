@@ -85,7 +85,7 @@ pub struct VolumeClaim {
     pub alloc_id: AllocId,
     /// 0 for a claim from before release 0.3.
     pub create_index: u64,
-    /// When a job's own volume was first placed, ns since 1970. 0 for other claims.
+    /// When a job was placed with its own volume, ns since 1970. Of two such claims, the later holds. 0 for other claims.
     #[serde(skip_serializing_if = "is_zero")]
     pub own_since_ns: i64,
     /// No allocation is known to have started under this claim, so there is no data yet to stay with.

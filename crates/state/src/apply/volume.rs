@@ -39,8 +39,26 @@ impl Tx<'_> {
 
     /// Records that a new allocation's node is the home of the volumes that its job brings. The node then makes them.
     pub(super) fn claim_own_volumes(&mut self, alloc: &Allocation, names: impl Iterator<Item = String>) {
-        let new = names.filter(|name| self.state.own_volume_claim(name).is_none());
-        let claims = new.filter_map(|name| VolumeClaim::of_own_volume(&name, self.now_ns));
+        let new = Vec::from_iter(names.filter(|name| self.state.own_volume_claim(name).is_none()));
+        self.put_own_claims(alloc, &new, self.now_ns);
+    }
+
+    /// An allocation that is younger than a restored backup shows where its job's data has been since. An operator may
+    /// have deleted the claim before the backup, or the job may have returned from the node that the backup names.
+    pub(super) fn claim_own_volumes_again(&mut self, node: &Node, alloc: &Allocation) {
+        let is_outdated = |name: &String| {
+            self.state
+                .own_volume_claim(name)
+                .is_none_or(|(_, claim)| claim.own_since_ns < alloc.create_time_ns)
+        };
+        let brought =
+            alloc.group().into_iter().flat_map(|group| group.own_volumes(alloc.index().unwrap_or(0)));
+        let used = brought.filter(|name| node.dynamic_volumes.contains_key(name)).filter(is_outdated);
+        self.put_own_claims(alloc, &Vec::from_iter(used), alloc.create_time_ns);
+    }
+
+    fn put_own_claims(&mut self, alloc: &Allocation, names: &[String], since_ns: i64) {
+        let claims = names.iter().filter_map(|name| VolumeClaim::of_own_volume(name, since_ns));
         let claims = Vec::from_iter(claims.map(|claim| VolumeClaim {
             alloc_id: alloc.id,
             create_index: self.index,

@@ -52,3 +52,16 @@ fn after_a_restore_no_volume_is_made_while_a_node_may_have_it() {
         story.until("db", "its return", |db| nodes(db) == ["n1"]);
     }
 }
+
+#[test]
+fn after_a_restore_a_job_stays_with_the_volume_that_it_has_used_last() {
+    let mut story = Script::start(1);
+    story.deploy("db brings");
+    story.steps("node n2, drain n1 1, wait 10, release db");
+    story.until("db", "its move", |db| nodes(db) == ["n2"]);
+    story.steps("wait 5, undrain n1, save, drain n2 1, wait 10, release db");
+    story.until("db", "its return", |db| nodes(db) == ["n1"]);
+    story.steps("wait 5, undrain n2, restore new, wait 40, stop db, wait 10");
+    story.run("db brings");
+    story.until("db", "its start on the newer data", |db| nodes(db) == ["n1"]);
+}

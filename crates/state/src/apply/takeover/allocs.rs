@@ -49,6 +49,9 @@ impl Tx<'_> {
         if let Some(report) = &found.report {
             alloc = self.reported(&alloc, report);
         }
+        if stored.is_none() && found.alloc.create_index > self.saved_index() {
+            self.claim_own_volumes_again(node, &alloc);
+        }
         if stored.as_ref().is_none_or(|stored| stored.terminal()) && !alloc.terminal()
             || stored.is_none() && alloc.awaits_rescheduling()
         {
