@@ -56,8 +56,13 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     // Without its row, the node's inventory would bring back an allocation that was stopped since the restore.
     let is_unreported =
         |alloc: &Allocation| state.node(alloc.node_id).is_some_and(|node| node.owes_inventory);
+    let taken_over = jobs_that_nodes_may_bring_back(state, ages.wall_ns);
     let needed = |alloc: &Allocation| {
-        state.needs_alloc(alloc) || followed(alloc) || state.is_disk_awaited(alloc) || is_unreported(alloc)
+        state.needs_alloc(alloc)
+            || followed(alloc)
+            || state.is_disk_awaited(alloc)
+            || is_unreported(alloc)
+            || taken_over(&alloc.job)
     };
     let allocs = state.allocs().filter(|alloc| old_alloc(alloc) && !needed(alloc));
     let mut collect =
@@ -72,7 +77,6 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             && !state.needs_deployment(deployment)
     });
     collect.deployments = ended.map(|deployment| deployment.id).take(COLLECT_MAX).collect();
-    let taken_over = jobs_that_nodes_may_bring_back(state, ages.wall_ns);
     let finished = state.jobs().filter(|(key, job, _)| {
         state.is_finished(job)
             && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
