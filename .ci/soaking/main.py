@@ -63,7 +63,7 @@ def positive(text: str) -> int:
 
 def chosen_stages(catalog: Catalog, options: argparse.Namespace) -> list[Step]:
     if options.words:
-        return [stage for stage in catalog.stages() if stage.name in options.words]
+        return [catalog.steps[name] for name in dict.fromkeys(options.words)]
     return [stage for stage in catalog.stages() if options.release or not stage.is_for_release]
 
 

@@ -35,6 +35,9 @@ class Soak(unittest.TestCase):
         self.expect(0, ALL, "--size", "61")
         self.expect(0, [])
 
+    def test_a_lane_takes_named_stages_in_their_order_and_each_once(self) -> None:
+        self.expect(0, ["second", "first"], "second", "first", "second")
+
     def test_the_receipt_covers_only_the_sources_on_which_every_stage_has_passed(self) -> None:
         def check() -> tuple[int, str]:
             done = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
