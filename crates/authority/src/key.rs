@@ -43,7 +43,7 @@ impl Key {
     }
 
     fn new(key: SigningKey) -> Key {
-        let public = PublicKey(key.verifying_key().to_encoded_point(false).as_bytes().to_vec());
+        let public = PublicKey(key.verifying_key().to_sec1_point(false).as_bytes().to_vec());
         Key(key, public)
     }
 }

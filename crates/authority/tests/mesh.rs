@@ -4,6 +4,7 @@
 use authority::{Certificate, Key, PublicKey, Signer};
 use p256::ecdsa::signature::Verifier;
 use p256::ecdsa::{Signature, VerifyingKey};
+use sha2::{Digest, Sha256};
 use x509_parser::extensions::GeneralName;
 use x509_parser::pem::{Pem, parse_x509_pem};
 
@@ -71,4 +72,16 @@ fn keys_are_read_back_and_invalid_ones_are_refused() {
     for text in ["", "zz", &public[..64], &format!("04{}", "01".repeat(64))] {
         assert!(PublicKey::from_hex(text).is_err() && Key::from_pem(text).is_err(), "{text}");
     }
+}
+
+/// Servers of two releases run side by side during an upgrade, and both derive their keys from the stored secret.
+#[test]
+fn keys_and_certificates_are_those_of_earlier_releases() {
+    let signer = signer("a");
+    let leaves = (0..16).map(|holder| leaf(&signer, &holder.to_string()).pem);
+    let all = String::from_iter([signer.key.to_pem()].into_iter().chain(leaves));
+    assert_eq!(
+        hex::encode(Sha256::digest(all)),
+        "a23134967a8176c33f0176b1c816b9571269394f221e3d381c821ff2168a5dc6"
+    );
 }

@@ -1,5 +1,6 @@
 //! Entries of a zip archive.
 
+use std::borrow::Cow;
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{BufReader, Read};
@@ -22,7 +23,8 @@ pub(super) fn unpack(file: &Path, into: &Path, budget: &mut Budget) -> Result<()
         budget.count()?;
         let mut entry = archive.by_index(number).map_err(broken)?;
         // Many programs write UTF-8 without saying so, and the library then reads the names as IBM's code page 437.
-        let name = str::from_utf8(entry.name_raw()).unwrap_or(entry.name()).replace('\\', "/");
+        let name = str::from_utf8(entry.name_raw()).map(Cow::Borrowed).or_else(|_| entry.name());
+        let name = name.map_err(broken)?.replace('\\', "/");
         let path = staging::entry(into, Path::new(&name))?;
         let is_dir = name.ends_with('/');
         let mode = entry.unix_mode().unwrap_or(if is_dir { 0o755 } else { 0o644 });

@@ -1,15 +1,15 @@
-//! Reads all frames of a zstd file (RFC 8878). The library reads one, and keeps as much of it as its header asks for.
+//! Reads all frames of a zstd file (RFC 8878). The library reads only one.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read};
 
+use ruzstd::decoding::errors::FrameDecoderError;
 use ruzstd::decoding::{FrameDecoder, StreamingDecoder};
 
-const MAGIC: u64 = 0xFD2F_B528;
 /// A frame with any last digit after this magic number holds no content.
 const SKIPPABLE: u64 = 0x184D_2A50;
-/// Longest header of a frame, bytes.
-const HEADER_MAX: usize = 18;
+/// The bytes of a magic number and of a skippable frame's length.
+const HEADER_BYTES: usize = 8;
 /// The decoder's buffer grows to twice the window, and holds the old buffer while it does.
 const MEMORY_PER_WINDOW: u64 = 4;
 
@@ -51,40 +51,29 @@ impl Read for Frames {
 
 fn next_frame(mut file: BufReader<File>, window_max: u64) -> io::Result<Option<Frame>> {
     loop {
-        let mut header = Vec::with_capacity(HEADER_MAX);
-        let read = file.by_ref().take(HEADER_MAX as u64).read_to_end(&mut header)?;
+        let mut header = Vec::with_capacity(HEADER_BYTES);
+        let read = file.by_ref().take(HEADER_BYTES as u64).read_to_end(&mut header)?;
         if read == 0 {
             return Ok(None);
         }
         file.seek_relative(-(read as i64))?;
-        header.resize(HEADER_MAX, 0);
-        let magic = little_endian(&header[..4]);
-        if magic & !0xF == SKIPPABLE {
-            file.seek_relative(8 + little_endian(&header[4..8]) as i64)?;
+        header.resize(HEADER_BYTES, 0);
+        if little_endian(&header[..4]) & !0xF == SKIPPABLE {
+            file.seek_relative(HEADER_BYTES as i64 + little_endian(&header[4..]) as i64)?;
             continue;
         }
-        let window = window(&header);
-        if magic == MAGIC && window > window_max {
-            let why = format!(
-                "a zstd frame asks for a window of {} MiB, which takes four times as much",
-                window >> 20
-            );
-            return Err(io::Error::new(io::ErrorKind::OutOfMemory, why));
-        }
-        return StreamingDecoder::new(file).map(Some).map_err(io::Error::other);
+        return match StreamingDecoder::new_with_max_window_size(file, window_max) {
+            Ok(frame) => Ok(Some(frame)),
+            Err(FrameDecoderError::WindowSizeTooBig { requested, .. }) => {
+                let why = format!(
+                    "a zstd frame asks for a window of {} MiB, which takes four times as much",
+                    requested >> 20
+                );
+                Err(io::Error::new(io::ErrorKind::OutOfMemory, why))
+            }
+            Err(error) => Err(io::Error::other(error)),
+        };
     }
-}
-
-/// The window that a header asks for, bytes (section 3.1.1.1).
-fn window(header: &[u8]) -> u64 {
-    let descriptor = usize::from(header[4]);
-    let single_segment = descriptor & 0x20 != 0;
-    if single_segment {
-        let content_size = &header[5 + [0, 1, 2, 4][descriptor & 3]..];
-        return little_endian(&content_size[..[1, 2, 4, 8][descriptor >> 6]]);
-    }
-    let base = 1 << (10 + (header[5] >> 3));
-    base + base / 8 * u64::from(header[5] & 7)
 }
 
 fn little_endian(bytes: &[u8]) -> u64 {

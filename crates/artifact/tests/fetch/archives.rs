@@ -92,6 +92,27 @@ fn the_largest_allowed_zstd_window_can_be_filled() {
 }
 
 #[test]
+fn more_memory_allows_a_larger_zstd_window() {
+    let node = Node::new();
+    let mut order = node.order(node.write("public/a.zst", packed::zstd(28, "y"), 0o644), "t/local/out");
+    order.isolation.memory_bytes = 1 << 30;
+    order.request.mode = Mode::File;
+    fetch(&order).unwrap();
+    assert_eq!(node.read("t/local/out"), "y");
+}
+
+#[test]
+fn a_zstd_block_that_expands_beyond_its_limit_is_refused() {
+    let node = Node::new();
+    // Each of 16,384 sequences repeats the byte before it 64 KiB times (RFC 8878, section 3.1.1.3.2).
+    let sequences = [&[0, 0xC0, 0, 0x54, 0, 2, 52][..], &vec![0; 16_384 * 18 / 8], &[1]].concat();
+    let last_compressed_block = (u32::try_from(sequences.len()).unwrap() << 3 | 5).to_le_bytes();
+    let header = &packed::zstd(17, "")[..6];
+    let frame = [header, &[8, 0, 0, b'x'], &last_compressed_block[..3], &sequences].concat();
+    assert_fails(decompress(&node, "public/a.zst", &frame), "131072");
+}
+
+#[test]
 fn a_decoder_that_outgrows_the_memory_limit_ends_with_its_name() {
     let node = Node::new();
     // A zip file with a directory of a million entries, all of them zeros.
