@@ -56,7 +56,8 @@ impl<'a> GroupBalance<'a> {
             true => checker.reason_against(node).map(|reason| format!("the constraint {reason}")),
             false => Some("the job's datacenters or node pool".to_owned()),
         };
-        let mut nodes = living.of_group(group).iter().filter_map(|alloc| state.node(alloc.node_id));
+        let occupied: BTreeSet<_> = living.of_group(group).iter().map(|alloc| alloc.node_id).inserted();
+        let mut nodes = occupied.into_iter().filter_map(|id| state.node(id));
         if goals.is_empty()
             && affinities.is_empty()
             && rules.is_empty()
