@@ -184,6 +184,9 @@ pub enum Rule {
     StoppedJobsLeaveNoGap,
     /// A late node's newer version counts also if its allocation has been given up. Before, the backup's version went on.
     LateVersionsCount,
+    /// An allocation that a node reports after a restore waits for no predecessor. Before, one that had been updated in
+    /// place since the restore stayed hidden from its node.
+    FoundAllocsAreNotWithheld,
 }
 
 impl Rule {
@@ -271,6 +274,7 @@ impl Rule {
             | FailuresAreFinal
             | StoppedJobsLeaveNoGap
             | LateVersionsCount
+            | FoundAllocsAreNotWithheld
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

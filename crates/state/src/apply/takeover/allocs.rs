@@ -39,7 +39,12 @@ impl Tx<'_> {
                 if is_newer && self.has_rule(Rule::LateVersionsCount) {
                     self.version_for(found, job);
                 }
-                Allocation::clone(own)
+                let mut alloc = Allocation::clone(own);
+                // Its node has it, so the former servers have stopped withholding it.
+                if !alloc.awaits.is_empty() && self.has_rule(Rule::FoundAllocsAreNotWithheld) {
+                    (alloc.awaits, alloc.client_description) = Default::default();
+                }
+                alloc
             }
             _ => match self.as_node_has_it(node, found, job, stored.as_deref()) {
                 Some(alloc) => alloc,
