@@ -86,7 +86,7 @@ impl World {
     /// Gives every job a version that works and enough room for it, as an operator would.
     fn deploy_good_versions(&mut self) {
         self.step("stop hog");
-        self.enlarge_machines_for_own_volumes();
+        self.enlarge_machines_for_bound_jobs();
         let dead = |node| self.machines.iter().any(|machine| machine.id == node && machine.dead);
         let mut jobs: Vec<Job> = self.state.jobs().map(|(_, job, _)| (**job).clone()).collect();
         jobs.retain(|job| !job.stop);
@@ -144,6 +144,17 @@ impl World {
             self.release_claims(&id);
         }
         self.purge_dead_nodes_after_restore();
+    }
+
+    /// A job cannot leave the machine of its own or its sticky volume, so a spare node gives it no room.
+    fn enlarge_machines_for_bound_jobs(&mut self) {
+        let is_bound = |job: &Job| job.brings_volumes() || job.task_groups.iter().any(is_sticky);
+        if self.state.jobs().any(|(_, job, _)| is_bound(job)) {
+            for machine in &mut self.machines {
+                machine.node.resources.cpu_shares = machine.node.resources.cpu_shares.max(3_000);
+                machine.has_changed = true;
+            }
+        }
     }
 
     /// While a good version waits for another job, an older one may fill a gap and bind it to a node that the good one
@@ -232,7 +243,7 @@ fn fit_contested_volume(job: &str, group: &mut TaskGroup) {
 /// Gives the group a program that works, and settings with which it can be deployed.
 fn make_good(job: &str, group: &mut TaskGroup) {
     // A canary would be a second writer, or be bound to a node that has no room for it.
-    if (has_contested_volume(group) || is_pinned(group) || group.volumes.values().any(|volume| volume.sticky))
+    if (has_contested_volume(group) || is_pinned(group) || is_sticky(group))
         && let Some(update) = &mut group.update
     {
         update.canary = 0;
@@ -251,4 +262,8 @@ fn make_good(job: &str, group: &mut TaskGroup) {
     if let Some(update) = group.update.as_mut().filter(|update| update.progress_deadline_ns > 0) {
         update.progress_deadline_ns = 60 * crate::SECOND_NS;
     }
+}
+
+fn is_sticky(group: &TaskGroup) -> bool {
+    group.volumes.values().any(|volume| volume.sticky)
 }

@@ -59,16 +59,6 @@ impl World {
         self.disks.released.extend(allocs.map(|alloc| alloc.id));
     }
 
-    /// A job cannot leave the machine on which it has made its volume, so a spare node gives it no room.
-    pub(crate) fn enlarge_machines_for_own_volumes(&mut self) {
-        if self.state.jobs().any(|(_, job, _)| job.brings_volumes()) {
-            for machine in &mut self.machines {
-                machine.node.resources.cpu_shares = machine.node.resources.cpu_shares.max(3_000);
-                machine.has_changed = true;
-            }
-        }
-    }
-
     /// After a restore, no job gets a new volume until an operator has purged the nodes that will never report.
     pub(crate) fn purge_dead_nodes_after_restore(&mut self) {
         let is_late = |id: &NodeId| self.state.node(*id).is_some_and(|node| node.owes_inventory);
