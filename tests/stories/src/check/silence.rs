@@ -319,8 +319,10 @@ pub(super) fn is_whole(
     })
 }
 
+/// A task whose fault is mended works from its next start on, however recent its last crash is.
 fn keeps_crashing(process: &Process, now_ns: i64) -> bool {
-    matches!(process.crashes_ns[..], [.., _, at_ns] if now_ns - at_ns < 17 * SECOND_NS)
+    process.illness == Some(crate::process::Illness::Loops)
+        && matches!(process.crashes_ns[..], [.., _, at_ns] if now_ns - at_ns < 17 * SECOND_NS)
 }
 
 fn has_its_address(machine: &Machine, alloc: &model::Allocation) -> bool {
