@@ -108,6 +108,10 @@ impl<'r, 'a> Budget<'r, 'a> {
                 Some(own) => *own = Some(member),
                 None => turns += usize::from(member.claim(mover).is_some_and(Claim::holds_a_turn)),
             }
+            // Its restart leaves a gap too, for as long as its replacement is not healthy.
+            if let Some(own) = member.surging.and_then(|alloc| member_of.get_mut(&alloc.id)) {
+                *own = Some(member);
+            }
         }
         let room = self.room(mover);
         let is_larger = self.roll.job.kind == JobType::Service && self.counted().nth(limit).is_some();

@@ -51,8 +51,8 @@ pub(super) struct Member<'a> {
     pub(super) is_excused: bool,
     /// It is about to get a new allocation.
     pub(super) is_replaced: bool,
-    /// The allocation of its name that runs on during a surge.
-    surging: Option<&'a Allocation>,
+    /// The allocation that runs on for it during a surge.
+    pub(super) surging: Option<&'a Allocation>,
     claims: [Option<Claim>; 3],
     /// Most decisions need this of few members, and it reads their checks.
     serves: OnceCell<bool>,
@@ -152,7 +152,7 @@ impl<'a> Reading<'_, 'a> {
             is_counted: place.role != Role::Canary && !is_gated,
             is_excused: is_excused(state, job, group, place, now_ns),
             is_replaced: place.request().is_some() && !lacks_room && !alloc.is_some_and(Allocation::surges),
-            surging: alloc.and_then(|alloc| self.surging.get(alloc.name.as_str()).copied()),
+            surging: alloc.and_then(|alloc| self.surging_for(alloc)),
             claims: [None; 3],
             serves: OnceCell::new(),
         };
@@ -166,6 +166,18 @@ impl<'a> Reading<'_, 'a> {
                 .and_then(|alloc| self.claim_of_restart(&member, alloc)),
         ];
         member
+    }
+
+    /// After a lower count, a replacement can have another name than the allocation that it relieves.
+    fn surging_for(&self, alloc: &Allocation) -> Option<&'a Allocation> {
+        if self.surging.is_empty() {
+            return None;
+        }
+        let relieved = || {
+            let previous = self.roll.state.alloc(alloc.previous_allocation)?;
+            self.surging.get(previous.name.as_str()).filter(|surging| surging.id == previous.id)
+        };
+        self.surging.get(alloc.name.as_str()).or_else(relieved).copied()
     }
 
     fn claim_of_update(&self, member: &Member<'a>) -> Claim {
@@ -216,8 +228,13 @@ impl<'a> Reading<'_, 'a> {
             let lacks_nothing = !member.is_counted || is_away(alloc);
             return Some(if lacks_nothing { Claim::Beside } else { Claim::UnderWay });
         }
+        let Roll { state, job, .. } = self.roll;
+        // No other node can take a system job's place, so its group would wait for as long as this node is away.
+        let is_stranded = || {
+            job.kind == JobType::System && state.node(alloc.node_id).is_none_or(|node| node.is_unreachable())
+        };
         let went_wrong = restart.suspect || alloc.left_bad_turn();
-        (went_wrong && member.is_counted && !member.serves(self.roll.state)).then_some(Claim::Broken)
+        (went_wrong && member.is_counted && !member.serves(state) && !is_stranded()).then_some(Claim::Broken)
     }
 
     fn health(&self, alloc: &Allocation) -> Option<bool> {
