@@ -48,9 +48,9 @@ at_the_end() {
     local n
     for n in 0 1 2; do
         only_www_is_public 1 10.0.0.1 "808$n" "909$n" && responds "10.0.0.1:909$n" || return
-        only_www_is_public 3 172.17.0.1 "808$n" "909$n" || return
+        only_www_is_public 3 172.26.80.1 "808$n" "909$n" || return
     done
-    only_www_is_public 2 10.0.0.2 8082 9092 && only_www_is_public 4 127.0.0.1 8082 9092 || return
+    only_www_is_public 2 10.0.0.2 8082 9092 && only_www_is_public 4 172.26.80.1 8082 9092 || return
     ssh root@10.0.0.11 'ip address add 192.168.0.11/24 dev eth1 && drover cluster init' 2>&1 |
         grep '10.0.0.11 (eth1), 192.168.0.11 (eth1)' && a_closed_port_is_named
 }
