@@ -61,12 +61,19 @@ def a_damaged_certificate_needs_attention_and_is_replaced(world: World) -> None:
 
 def a_proxy_that_presents_a_wrong_certificate_needs_attention(world: World) -> None:
     file = Path(f"/proc/{proxy_process(world.machines[1])}/root/secrets/traefik/certificates.yml")
-    good = file.read_text()
-    file.write_text('{"tls": {"options": {"default": {"minVersion": "VersionTLS12"}}}}')
-    world.await_condition(SHOP, "bad certificate", "The proxy on m2 presents another certificate")
-    assert [proxy["NodeName"] for proxy in world.host(SHOP)["Proxies"] if proxy["Fault"]] == ["m2"]
-    assert "presents another certificate" in world.drover("ingress", "status", SHOP)
-    file.write_text(good)
+    empty, rendered = '{"tls": {"options": {"default": {"minVersion": "VersionTLS12"}}}}', []
+
+    def keep_empty() -> None:
+        """The agent writes the file again for a host that an earlier case has just removed."""
+        if (text := file.read_text()) != empty:
+            rendered.append(text)
+            file.write_text(empty)
+
+    with repeated(keep_empty):
+        world.await_condition(SHOP, "bad certificate", "The proxy on m2 presents another certificate")
+        assert [proxy["NodeName"] for proxy in world.host(SHOP)["Proxies"] if proxy["Fault"]] == ["m2"]
+        assert "presents another certificate" in world.drover("ingress", "status", SHOP)
+    file.write_text(rendered[-1])
     world.await_calm()
 
 
