@@ -11,6 +11,7 @@ use state::State;
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
 use super::{Health, history, oom_kills, reason};
+use crate::kind::system::is_successor_forced;
 use crate::places::{Course, Place, Places, Role, Wait};
 
 /// How long a sign may last before it needs attention. Most starts, restarts and replacements take less.
@@ -202,13 +203,13 @@ fn add_gaps<'a>(
     }
 }
 
-/// True if an operator has stopped a system job's allocation, and none follows. No evaluation shows that gap.
+/// True if an operator has asked to replace a system job's allocation, and none follows. No evaluation shows that gap.
 fn has_left_unseen_gap(job: &Job, alloc: &Allocation) -> bool {
     job.kind == JobType::System
         && alloc.terminal()
         && alloc.next_allocation.is_nil()
         && alloc.is_of(job)
-        && alloc.stopped_by_operator()
+        && is_successor_forced(alloc)
 }
 
 fn follows_a_failure(state: &State, open: &Deployment) -> bool {

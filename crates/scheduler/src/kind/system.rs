@@ -26,6 +26,11 @@ pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc
     state.nodes().filter(|node| node.ready() && in_reach(job, node))
 }
 
+/// True after `alloc stop` or `job eval -force-reschedule`. A successor then follows as soon as the node can run one.
+pub(crate) fn is_successor_forced(alloc: &Allocation) -> bool {
+    alloc.desired_transition.force_reschedule == Some(true) || alloc.stopped_by_operator()
+}
+
 /// A node and an allocation name index.
 type Slot = (NodeId, u64);
 

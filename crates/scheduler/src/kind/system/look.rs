@@ -6,7 +6,7 @@ use model::{Allocation, JobType, Node, Trigger};
 use sorting::SliceOrder;
 use state::Gate;
 
-use super::{Survey, place_of};
+use super::{Survey, is_successor_forced, place_of};
 use crate::feasible::in_reach;
 use crate::reconcile::canaries::Difference;
 use crate::reconcile::place::{Course, NoAttempt, Place};
@@ -98,13 +98,11 @@ impl<'a> Survey<'a> {
         let eval = self.input.eval;
         let failures: Vec<_> = self.before.iter().map(|(slot, alloc)| (*slot, *alloc)).collect();
         for (slot, alloc) in failures.into_iter().filter(|(_, alloc)| alloc.awaits_rescheduling()) {
-            let forced =
-                alloc.desired_transition.force_reschedule == Some(true) || alloc.stopped_by_operator();
             let is_unasked = eval.is_none_or(|eval| {
                 eval.triggered_by == Trigger::QueuedAllocs && alloc.modify_index > eval.create_index
             });
             let updated = !alloc.is_of(self.job) && self.outset.stored_gate.advances();
-            if forced || !(self.outset.owns(alloc) || is_unasked && !updated) {
+            if is_successor_forced(alloc) || !(self.outset.owns(alloc) || is_unasked && !updated) {
                 self.await_node(alloc, staying);
                 continue;
             }
@@ -125,7 +123,8 @@ impl<'a> Survey<'a> {
         let slot = (alloc.node_id, alloc.index().unwrap_or(0));
         let is_empty = slot.1 < self.group.count.unsigned_abs() && !self.held.contains(&slot);
         let node = self.input.state.node(alloc.node_id).filter(|node| is_empty && !node.ready());
-        if node.is_some_and(|node| staying.filter(self.group).node(node)) {
+        // The present version has run there, so a node that has also lost the driver still lacks the allocation.
+        if node.is_some_and(|node| alloc.is_of(self.job) || staying.filter(self.group).node(node)) {
             self.changes.add(place_of(alloc, Course::GivenUp(NoAttempt::SystemJob)));
         }
     }
