@@ -135,13 +135,22 @@ class Runner(unittest.TestCase):
         script = self.start(end + "rig.main({'a': lambda clean_up: clean_up.callback(end), 'b': one})")
         self.expect(script, 143, "cleaned up", "ok a (s)", "not run b", "1 of 2 cases passed")
 
-    def test_sigterm_reaches_a_script_in_namespaces(self) -> None:
+    def require_namespaces(self) -> None:
         need = ["root with namespaces", "unshare", "--net", "--pid", "--fork", "--mount-proc", "ip", "link"]
         if subprocess.call([TESTS.parent / ".ci/require", "the runner of cases in namespaces", *need]):
             self.skipTest(need[0])
+
+    def test_sigterm_reaches_a_script_in_namespaces(self) -> None:
+        self.require_namespaces()
         script = self.interrupt("isolate(); rig.main([waits], world=world)", signal.SIGTERM)
         self.expect(script, 143, "interrupted waits (s)", "cleaned up", "0 of 1 cases passed")
         self.assertEqual(os.listdir(self.folder), ["script.py"])
+
+    def test_a_machine_has_its_own_list_of_bridge_addresses(self) -> None:
+        self.require_namespaces()
+        machine = "machine = rig.machines.Machine(1, isolate(), 'drover')\n"
+        script = self.start(machine + "say(os.path.samefile('/var/lib/cni', f'/proc/{machine.pid}/root/var/lib/cni'))")
+        self.expect(script, 0, "False")
 
 
 class Shapes(unittest.TestCase):
