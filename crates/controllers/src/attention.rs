@@ -159,9 +159,9 @@ impl Attention {
     fn inherit_times(&mut self, state: &State, now: Now) {
         for (subject, watch) in &mut self.watches {
             if let Subject::Job(key) = subject
-                && let Some(job) = state.job(key)
+                && let Some(first_ns) = state.job_versions(key).iter().map(|job| job.submit_time_ns).min()
             {
-                watch.inherited_ns = now.wall_ns.saturating_sub(job.submit_time_ns);
+                watch.inherited_ns = now.wall_ns.saturating_sub(first_ns);
             }
         }
     }

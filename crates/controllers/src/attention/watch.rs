@@ -21,7 +21,7 @@ const REWORD_NS: i64 = 10 * SECOND_NS;
 #[derive(Default)]
 pub(super) struct Watch {
     pub(super) due_ns: Option<i64>,
-    /// For how long a former leader may have watched this version of a job. The first look uses it up.
+    /// For how long a former leader may have watched this job, in any version. The first look uses it up.
     pub(super) inherited_ns: i64,
     spells: BTreeMap<Timer, Spell>,
     shortfall: Shortfall,
