@@ -187,6 +187,9 @@ pub enum Rule {
     /// An allocation that a node reports after a restore waits for no predecessor. Before, one that had been updated in
     /// place since the restore stayed hidden from its node.
     FoundAllocsAreNotWithheld,
+    /// A newer version that a restore keeps running counts as stable. Before, an automatic revert passed over it to the
+    /// backup's version.
+    KeptVersionsAreStable,
 }
 
 impl Rule {
@@ -275,6 +278,7 @@ impl Rule {
             | StoppedJobsLeaveNoGap
             | LateVersionsCount
             | FoundAllocsAreNotWithheld
+            | KeptVersionsAreStable
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

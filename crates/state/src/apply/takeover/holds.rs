@@ -81,6 +81,7 @@ impl Tx<'_> {
             && !version.same_revision(wanted)
             && self.state.needs_decision(version, saved)
         {
+            self.make_revert_target(version);
             return self.stop_in_version(wanted, version);
         }
         if version.job_modify_index <= saved.job_modify_index
@@ -97,6 +98,16 @@ impl Tx<'_> {
         if kept_version != wanted.kept_version() {
             let hold = kept_version.map(|_| Box::new(Hold { kept_version, ..Hold::default() }));
             self.put_job(Job { hold, stop: false, modify_index: self.index, ..wanted.clone() });
+        }
+        if kept_version.is_some() {
+            self.make_revert_target(version);
+        }
+    }
+
+    /// Its deployment is lost. Without this, a later release that fails would bring the backup's version to the newer data.
+    fn make_revert_target(&mut self, kept: &Job) {
+        if !kept.stable && self.has_rule(Rule::KeptVersionsAreStable) {
+            self.put_version(Job { stable: true, ..kept.clone() });
         }
     }
 
