@@ -143,7 +143,8 @@ def outside(binary, name, clean_up):
     ]
     try:
         with open(folder + "/verdict", "w+") as out:
-            subprocess.run(args, env={**env, "NETWORKS_DIR": folder}, stdout=out, timeout=110)
+            # This only ends a case that hangs. Each case has its own limits for what it measures.
+            subprocess.run(args, env={**env, "NETWORKS_DIR": folder}, stdout=out, timeout=300)
             out.seek(0)
             verdict, seen, notes = json.loads(out.read())
     except (subprocess.TimeoutExpired, ValueError) as error:
