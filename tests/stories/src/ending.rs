@@ -57,9 +57,6 @@ impl World {
 
         self.deploy_good_versions();
         self.settle(true)?;
-        if self.release_claims_of_latecomers() {
-            self.settle(true)?;
-        }
         if self.checker.has_moved() && self.rebalance() {
             self.settle(true)?;
             if self.rebalance() {
@@ -158,8 +155,8 @@ impl World {
     }
 
     /// While a good version waits for another job, an older one may fill a gap and bind it to a node that the good one
-    /// excludes. Returns whether there was such a job.
-    fn release_claims_of_latecomers(&mut self) -> bool {
+    /// excludes. An operator deletes that claim before the deployment fails at its deadline.
+    fn release_claims_of_latecomers(&mut self) {
         let is_bound = |job: &Job| {
             job.dependencies().next().is_some()
                 && (job.brings_volumes() || job.task_groups.iter().any(is_pinned))
@@ -168,7 +165,6 @@ impl World {
         let bound = self.state.jobs().filter(|(_, job, _)| is_bound(job));
         let ids: Vec<_> = bound.map(|(_, job, _)| job.id.clone()).collect();
         ids.iter().for_each(|id| self.release_claims(id));
-        !ids.is_empty()
     }
 
     /// Waits until no deployment runs by itself any more. Returns whether the cluster has become quiet too.
@@ -182,6 +178,9 @@ impl World {
             let waiting = self.checker.waiting_for_promotion(&self.state);
             for id in waiting.iter().filter(|_| promote) {
                 self.step(&format!("promote {id}"));
+            }
+            if promote {
+                self.release_claims_of_latecomers();
             }
             let briefly = std::mem::take(&mut self.checker.were_promotable);
             unattended.extend(waiting.into_iter().chain(briefly).filter(|_| !promote));
