@@ -193,7 +193,14 @@ impl<'a> Survey<'a> {
         }
         self.put_fitting_first(most);
         let first = self.outdated[..most].to_vec();
-        let chosen = self.choose(rollout, &first);
+        let mut chosen = self.choose(rollout, &first);
+        if chosen.is_empty() && self.changes.wait.is_some() {
+            // The first ones may wait for an allocation that only this update can mend.
+            let idle = self.outdated.iter().copied().filter(|alloc| !self.outset.reliance(alloc).serves());
+            let idle = Vec::from_iter(idle.take(most));
+            chosen = self.choose(rollout, &idle);
+            self.changes.wait.take_if(|_| !chosen.is_empty());
+        }
         self.outdated.order_by_key(|alloc| !chosen.contains(&alloc.id));
         let now = chosen.len();
         if canary {
