@@ -102,7 +102,8 @@ impl World {
         }
         // An operator detaches a volume that no job uses, and one on a machine that is no node.
         let has_volume = |job: &model::Job| job.task_groups[0].csi_claims(0).next().is_some();
-        let is_used = state.jobs().any(|(_, job, _)| !job.stop && has_volume(job))
+        let is_wanted = |job: &model::Job| !job.stop && job.task_groups[0].count > 0;
+        let is_used = state.jobs().any(|(_, job, _)| is_wanted(job) && has_volume(job))
             || state.allocs().any(|alloc| has_volume(&alloc.job));
         let mut attached = Vec::new();
         for (id, nodes) in &mut self.storage.disks {
