@@ -115,7 +115,7 @@ class Machine:
         holder = Process(["unshare", "--net", "--mount", "--uts", "sleep", "infinity"], self.dir / "holder.log")
         eventually("the namespaces", lambda: Path(f"/proc/{holder.pid}/comm").read_text() == "sleep\n")
         self.move_into(holder.pid)
-        # Without its own list of the bridge's addresses, a machine gives one out twice when another test removes that list.
+        # Another test may remove the real list of the bridge's addresses, and a machine would then give one out twice.
         self.run("sh", "-ec", 'mkdir -p "$0" "$1"; mount --bind "$0" "$1"', self.dir / "cni", "/var/lib/cni")
 
     def move_into(self, pid: int, *more_namespaces: str) -> None:
