@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import estate
 from machine import Machine, Scheduler, isolate, machine
@@ -51,35 +52,38 @@ def kill_a_move(site: Machine, nomad: Scheduler, drover: Scheduler, name: str, s
         command.kill()
 
 
-def story(site: Machine, nomad: Scheduler, drover: Scheduler, name: str) -> None:
-    def settings(cluster: Scheduler) -> list:
-        groups = cluster.call(f"/v1/job/{name}")["TaskGroups"]
+class Story:
+    """The moves of one job."""
+
+    def __init__(self, site: Machine, nomad: Scheduler, drover: Scheduler, name: str) -> None:
+        self.site, self.nomad, self.drover, self.name = site, nomad, drover, name
+        self.first_settings = self.settings(nomad)
+
+    def settings(self, cluster: Scheduler) -> list:
+        groups = cluster.call(f"/v1/job/{self.name}")["TaskGroups"]
         assert "drover-import" not in str(groups), groups
         return [(one["Count"], one["Update"]["AutoRevert"], (one["Scaling"] or {}).get("Min")) for one in groups]
 
-    def ends_on(cluster: Scheduler, direction: str, status: int = 0) -> None:
-        told = site.imports(nomad, drover, "-timeout=1m", direction, name, status=status)
+    def move(self, direction: str, status: int = 0) -> None:
+        name = self.name
+        told = self.site.imports(self.nomad, self.drover, "-timeout=1m", direction, name, status=status)
         assert status == 0 or "It runs on Nomad as before" in told, told
-        notes, serving = (site.dir / name).read_text().split(), set()
+        notes, serving = (self.site.dir / name).read_text().split(), set()
         for note in notes:
             assert (note[1:] in serving) == (note[0] == "-"), f"{name} ran twice on a node: {notes}"
             serving ^= {note[1:]}
             assert serving, f"{name} ran nowhere: {notes}"
-        assert sum(alloc["JobID"] == name for alloc in cluster.running()) == 2 + JOBS[name][2], told
-        assert settings(nomad) == settings(drover) == original
+        home = self.drover if (direction, status) == ("-move", 0) else self.nomad
+        assert sum(alloc["JobID"] == name for alloc in home.running()) == 2 + JOBS[name][2], told
+        assert self.settings(self.nomad) == self.settings(self.drover) == self.first_settings
 
-    original = settings(nomad)
-    ends_on(drover, "-move")
-    ends_on(nomad, "-back")
-    assert (site.dir / name).read_text().count("+") == 6, f"a task of {name} was restarted"
-    site.file(f"{name}.fail", "")
-    ends_on(nomad, "-move", status=1)
-    (site.dir / f"{name}.fail").unlink()
-    for steps, direction in KILLS:
-        kill_a_move(site, nomad, drover, name, steps)
-        site.imports(nomad, drover)
-        ends_on(nomad if direction == "-back" else drover, direction)
-    print(f"{name}: one copy always ran, through a failure and {len(KILLS)} killed commands")
+    def move_and_return_and_fail(self) -> None:
+        self.move("-move")
+        self.move("-back")
+        assert (self.site.dir / self.name).read_text().count("+") == 6, f"a task of {self.name} was restarted"
+        self.site.file(f"{self.name}.fail", "")
+        self.move("-move", status=1)
+        (self.site.dir / f"{self.name}.fail").unlink()
 
 
 def main() -> None:
@@ -94,8 +98,15 @@ def main() -> None:
             nomad.run(job(site, name, port))
         eventually("the tasks", lambda: len(nomad.running()) == 2 * len(JOBS) + 1)
         site.imports(nomad, drover)
+        stories = [Story(site, nomad, drover, name) for name in JOBS]
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda name: story(site, nomad, drover, name), JOBS))
+            list(pool.map(Story.move_and_return_and_fail, stories))
+            for steps, direction in KILLS:
+                list(pool.map(partial(kill_a_move, site, nomad, drover, steps=steps), JOBS))
+                # No move may run now. This import copies every job, and rightly refuses one that changes under it.
+                site.imports(nomad, drover)
+                list(pool.map(partial(Story.move, direction=direction), stories))
+        print(f"{', '.join(JOBS)}: one copy always ran, through a failure and {len(KILLS)} killed commands")
 
 
 if __name__ == "__main__":
