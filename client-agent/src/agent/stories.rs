@@ -19,7 +19,8 @@ use caps::{CapSet, Capability};
 /// The seeds that run unless others are chosen.
 const SEEDS: (u64, u64) = (0, 400);
 /// Seeds that have shown a rare fault. They always run.
-const MENDED: [u64; 6] = [20_003_496, 20_007_785, 710_005_196, 710_017_059, 710_021_879, 720_006_121];
+const MENDED: [u64; 7] =
+    [20_003_496, 20_007_785, 667_925_783, 710_005_196, 710_017_059, 710_021_879, 720_006_121];
 
 #[test]
 fn a_node_keeps_its_promises() {

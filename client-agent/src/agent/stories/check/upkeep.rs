@@ -27,11 +27,15 @@ impl<'a> Checker<'a> {
                 // An allocation that is to end does not wait for the disk, and neither does a poststop task.
                 Fact::Refused { alloc, task, why } => {
                     let mut reports = self.reports(*alloc).take_while(|(time_ns, _)| time_ns <= now);
-                    let sibling_failed = reports.any(|(_, update)| {
-                        update.task_states.iter().any(|(name, state)| name != task && state.failed)
+                    let sibling_ends_it = reports.any(|(_, update)| {
+                        update.task_states.iter().any(|(name, state)| {
+                            let is_ended_leader =
+                                self.group.task(name).is_leader && state.state == TaskRunState::Dead;
+                            name != task && (state.failed || is_ended_leader)
+                        })
                     });
                     let ends = self.group.task(task).hook == "poststop"
-                        || sibling_failed
+                        || sibling_ends_it
                         || !self.told_to_stop(*alloc, 0..*now).is_empty();
                     if is_long_full && !ends || !self.is_full(*now..*now) {
                         self.broken("NodeHeals: a start that cannot succeed uses up an attempt", why, *now);
