@@ -9,7 +9,7 @@ from pathlib import Path
 
 # What cargo reads for the binary, and what it does not read below those paths.
 PRODUCT = ("Cargo.*", "rust-toolchain.toml", ".cargo", "agent", "cli", "client-agent", "crates", "proto", "server")
-TESTS_OF_THE_PRODUCT = ("*/tests", "*/tests.rs")
+TESTS_OF_THE_PRODUCT = ("*/tests", "*/tests.rs", "client-agent/src/agent/stories*")
 
 
 class Sources:

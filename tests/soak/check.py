@@ -148,6 +148,7 @@ class Soak(unittest.TestCase):
         self.assertEqual(optimized(), ("the product", ["cargo"]))
         for path in ("README.md", "docs/README.md", "tests/suites/main.rs", "crates/model/tests/a.rs", "bench/a.rs"):
             self.checkout.write(path, "changed")
+        self.checkout.write("client-agent/src/agent/stories/check.rs", "a corrected checker")
         self.assertEqual(optimized(), ("the product", []))
         self.checkout.write("crates/model/src/lib.rs", "a fix")
         self.assertEqual(optimized(), ("a fix", ["cargo"]))
