@@ -1,8 +1,12 @@
-"""Computes digests of the checkout's files, committed or not. As a program, it prints that of the product's sources."""
+"""Computes digests of the checkout's files, committed or not.
+
+As a program, it prints that of the product's sources, or with `--tests` the patterns of the tests among those sources.
+"""
 
 import hashlib
 import os
 import subprocess
+import sys
 from collections.abc import Callable, Iterable
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -45,4 +49,4 @@ def state_of(path: Path) -> str | None:
 
 
 if __name__ == "__main__":
-    print(Sources().digest(is_product))
+    print(" ".join(TESTS_OF_THE_PRODUCT) if sys.argv[1:] == ["--tests"] else Sources().digest(is_product))
