@@ -4,7 +4,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use client_agent::{BridgeNetwork, Options, start};
-use model::job::{Dns, NetworkAsk, Service};
+use model::job::{Dns, Job, JobType, NetworkAsk, Service};
 use model::resources::AllocatedPort;
 use model::{AllocId, ClientStatus, TaskRunState};
 use serde_json::json;
@@ -51,7 +51,8 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
         ("mac_address".to_owned(), json!("02:42:00:00:77:77")),
     ]);
     task.restart_policy.attempts = 5;
-    let mut job = (*batch("bridge", vec![task])).clone();
+    // `docker restart` begins with SIGTERM. If the agent sees the clean exit after that, a batch job is complete.
+    let mut job = Job { kind: JobType::Service, ..(*batch("bridge", vec![task])).clone() };
     job.task_groups[0].networks = vec![NetworkAsk { mode: "bridge".into(), ..NetworkAsk::default() }];
     job.task_groups[0].services = service("alloc");
     let id = server.place(&Arc::new(job)).await;
@@ -76,14 +77,17 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
     ];
     for (restarts, command) in (1..).zip(commands) {
         // The agent may be quicker than the second signal, so the engine's answer does not count.
-        Command::new("docker").args(command).output().unwrap();
+        let answer = Command::new("docker").args(&command).output().unwrap();
         let again = || {
-            let task = server.task(id, "t")?;
+            let task = server.task(id, "t").unwrap();
             let ready = output(&home, id, "stdout").matches("ready").count() as u64;
-            (task.state == TaskRunState::Running && task.restarts >= restarts && ready > restarts)
-                .then_some(())
+            if task.state == TaskRunState::Running && task.restarts >= restarts && ready > restarts {
+                return Ok(());
+            }
+            let events: Vec<_> = task.events.iter().map(|event| event.display_message.clone()).collect();
+            Err(format!("{answer:?}, {ready} times ready, {} restarts, {events:#?}", task.restarts))
         };
-        eventually("it runs again", again).await;
+        eventually(&format!("it runs again after {command:?}"), again).await;
         until_registered(&home, &server, id).await;
     }
     server.stop(id);
