@@ -74,7 +74,7 @@ class LetsEncrypt(ThreadingHTTPServer):
         self._hanging: dict[str, Any] = {}
         # While it is not 0, every request gets 503 with this Retry-After.
         self.overloaded_seconds = 0
-        # How often each address refuses a nonce before it accepts one.
+        # How many nonces each address refuses in one row, once. Pebble refuses a few more by chance.
         self.bad_nonces = 0
         self._refused_nonces: Counter[str] = Counter()
         self._failed: set[str] = set()
@@ -119,8 +119,8 @@ class LetsEncrypt(ThreadingHTTPServer):
             response = self._pass_on(request, body)
             where = {"renewalInfo": f"https://{OUTSIDE}:{PORT}/renewal-info"}
             return with_fields(response, where) if path == "/dir" else response
-        self._refused_nonces[path] += 1
-        if self._refused_nonces[path] % (self.bad_nonces + 1):
+        if self._refused_nonces[path] < self.bad_nonces:
+            self._refused_nonces[path] += 1
             raise Problem(400, "badNonce", "JWS has an invalid anti-replay nonce")
         head, payload = (json.loads(decoded(json.loads(body)[part]) or "{}") for part in ("protected", "payload"))
         if path == "/order-plz":
