@@ -90,6 +90,10 @@ class Day:
                 self.waiting.remove(found)
             return found
 
+    def drop_waiting_steps(self) -> None:
+        with self._lock:
+            self.waiting.clear()
+
     def work(self) -> None:
         while first := self._take(list(DRIVERS)):
             self._use_cluster(first)
@@ -129,8 +133,12 @@ def main() -> int:
     print(f"seed {arguments.seed}, {len(waiting)} steps on {shapes}, logs in {folder}\n{HEADING}", flush=True)
     day = Day(arguments.drover.resolve(), arguments.shapes, waiting, folder)
     with ThreadPoolExecutor(arguments.clusters) as pool:
-        for worker in [pool.submit(day.work) for _ in range(arguments.clusters)]:
-            worker.result()
+        try:
+            for worker in [pool.submit(day.work) for _ in range(arguments.clusters)]:
+                worker.result()
+        finally:
+            # Ctrl-C reaches only this thread, and the workers would go on with new clusters.
+            day.drop_waiting_steps()
     verdicts = [result.verdict() for result in day.results]
     failed = sum(verdict.startswith("FAILED") for verdict in verdicts)
     print(f"{len(verdicts)} steps: {failed} have failed, and {verdicts.count('known')} more are in failing.txt")

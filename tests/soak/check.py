@@ -3,6 +3,7 @@
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -13,6 +14,22 @@ from rig.wait import eventually
 ALL = ["first", "second", "third"]
 FAILED = 1
 UNFINISHED = 3
+# A game day without clusters. Its first step is interrupted, and ends when no other step waits.
+INTERRUPTED_GAME_DAY = """
+import os, signal, sys
+import run
+from rig.wait import eventually
+
+def play(day, step):
+    print("playing", step.name, flush=True)
+    os.kill(os.getpid(), signal.SIGINT)
+    eventually("no step waits", lambda: not day.waiting)
+
+signal.signal(signal.SIGINT, signal.default_int_handler)
+run.Day._use_cluster, run.ROOT = play, run.Path(sys.argv[1])
+sys.argv[1:] = ["drover", "--driver=exec", "--clusters=1"]
+run.main()
+"""
 
 
 class Soak(unittest.TestCase):
@@ -165,6 +182,12 @@ class RealStages(unittest.TestCase):
                 self.assertIn(lane, ("computing", "apart", "timed"))
                 self.assertLessEqual(set(needs.split()), builds)
                 self.assertEqual([path for path in reads.split() if "*" not in path and not (ROOT / path).exists()], [])
+
+    def test_an_interrupted_game_day_begins_no_further_step(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            words = [sys.executable, "-B", "-c", INTERRUPTED_GAME_DAY, folder]
+            day = subprocess.run(words, cwd=ROOT / "tests/game-day", capture_output=True, text=True, timeout=60)
+        self.assertEqual((day.returncode, day.stdout.count("playing")), (-signal.SIGINT, 1), day.stderr)
 
 
 if __name__ == "__main__":
