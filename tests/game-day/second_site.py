@@ -20,6 +20,9 @@ REDIS = r"^(\S*/)?redis-server"
 FILES = r"^(\S*/)?httpd\0"
 SINGLE_JOBS = ("queue", "files")
 MEMBER_MEGABYTES = 256
+# The example's etcd 3.5 has pre-vote by default, and the 3.4 that stands in for it does not. Without pre-vote, a member
+# that was cut off returns with a higher term and unseats the leader, whatever the scheduler does.
+PRE_VOTE = ("ETCD_SNAPSHOT_COUNT ", "ETCD_PRE_VOTE = true\nETCD_SNAPSHOT_COUNT ")
 
 
 class SecondSite:
@@ -62,8 +65,8 @@ class SecondSite:
         return self.shop.sh(f"drover job run {flags} -", self.text(job, *edits))
 
     def text(self, job: str, *edits: "Edit") -> str:
-        setting = [("default = 10000", f"default = {10000 + self.updates}")] if job == "etcd" else []
-        return self.shop.edited(f"{job}.nomad.hcl", *setting, *edits)
+        settings = [PRE_VOTE, ("default = 10000", f"default = {10000 + self.updates}")] if job == "etcd" else []
+        return self.shop.edited(f"{job}.nomad.hcl", *settings, *edits)
 
     def update_members(self, flags: str = "") -> None:
         self.updates += 1
