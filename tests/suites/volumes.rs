@@ -2,4 +2,5 @@
 
 pub(crate) mod csi;
 mod dynamic;
+mod handover;
 mod own;

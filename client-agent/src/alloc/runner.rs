@@ -77,7 +77,7 @@ pub(crate) fn begin(
     let mut runner = AllocRunner {
         context: Arc::clone(context),
         status: StatusReporter::new(Arc::clone(&context.outbox), &alloc, saved.acknowledged),
-        predecessors: Predecessors::of(&alloc, &row.line, &context.registry),
+        predecessors: Predecessors::of(&alloc, &row.line, &context.registry, &context.tasks.node.now()),
         halt: context.tasks.halts.of(&alloc),
         setup: Setup::of(&alloc),
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),

@@ -1,12 +1,12 @@
 //! Delays an allocation's start until the allocations that it replaces or preempts on this node have ended, and
-//! no older one uses its devices, cores or ports.
+//! no older one uses its devices, cores or ports, or writes the data that it takes over.
 //!
 //! The scheduler has given their resources to the new allocation. Running both at once would overcommit the node, and
 //! they could collide on a static port or a host volume.
 
 use std::future;
 
-use model::{AllocId, AllocUpdate, Allocation, TaskRunState};
+use model::{AllocId, AllocUpdate, Allocation, Node, TaskRunState};
 use tokio::sync::watch;
 
 use crate::alloc::registry::AllocRegistry;
@@ -24,14 +24,14 @@ pub(super) struct Predecessors {
 
 impl Predecessors {
     /// Finds the predecessors that still run on this node. All are older, so no two allocations wait for each other.
-    pub(super) fn of(alloc: &Allocation, line: &[AllocId], registry: &AllocRegistry) -> Self {
+    pub(super) fn of(alloc: &Allocation, line: &[AllocId], registry: &AllocRegistry, node: &Node) -> Self {
         let before = line.iter().chain(&alloc.preempted_allocations).copied();
         let replaced = before.filter_map(|id| registry.get(id)).map(|listing| (listing, has_ended as IsOver));
         // A plan may give what one allocation leaves to any of those that it places.
         let holders = registry.all().into_iter().map(|(_, listing)| listing).filter(|listing| {
             let other = listing.alloc.borrow();
             other.create_index < alloc.create_index
-                && (alloc.resources.collide_with(&other.resources) || writes_after(alloc, &other))
+                && (alloc.resources.collide_with(&other.resources) || writes_after(alloc, &other, node))
         });
         let holders = Vec::from_iter(holders);
         let networks = holders.iter().map(|listing| listing.is_network_gone.clone());
@@ -63,15 +63,35 @@ impl Predecessors {
     }
 }
 
+/// True if the allocation takes over data that the other may still write. The scheduler gives data away as soon as it
+/// has told the writer to stop, or has lost it, and the two allocations need not have the same name.
+fn writes_after(alloc: &Allocation, other: &Allocation, node: &Node) -> bool {
+    let is_same_job = (&alloc.namespace, &alloc.job_id) == (&other.namespace, &other.job_id);
+    node.contested_volume(&Vec::from_iter(alloc.host_volumes()), other.host_volumes()).is_some()
+        || is_same_job && (returns_to_its_data(alloc, other) || may_be_renamed_from(alloc, other))
+}
+
 /// A protected group returns to a node that was lost. Its lost allocation may still run there, although the servers have
 /// forgotten it.
-fn writes_after(alloc: &Allocation, other: &Allocation) -> bool {
-    (&alloc.name, &alloc.namespace, &alloc.job_id) == (&other.name, &other.namespace, &other.job_id)
+fn returns_to_its_data(alloc: &Allocation, other: &Allocation) -> bool {
+    alloc.name == other.name
         && !alloc.is_canary()
         && !other.is_canary()
-        && alloc.group().is_some_and(|group| {
-            group.pinning_volumes().next().is_some() || group.own_volumes(0).next().is_some()
-        })
+        && alloc.group().is_some_and(|group| group.pinning_volumes().next().is_some())
+}
+
+/// A newer version lacks the other's group, so the other is being stopped. Paths may have variables, so their texts do
+/// not show whether the two groups write the same data, and it is enough that each writes some.
+fn may_be_renamed_from(alloc: &Allocation, other: &Allocation) -> bool {
+    let age = |one: &Allocation| (one.job.create_index, one.job.version);
+    let writes_alone = |one: &Allocation| {
+        let mut data = one.group().into_iter().flat_map(|group| group.data());
+        data.any(|data| data.is_written && !data.allows_many_writers())
+    };
+    age(other) < age(alloc)
+        && alloc.job.group(&other.task_group).is_none()
+        && writes_alone(alloc)
+        && writes_alone(other)
 }
 
 fn has_ended(update: &AllocUpdate) -> bool {
