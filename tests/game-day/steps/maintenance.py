@@ -83,6 +83,7 @@ def replace_a_server(shop):
     shop.await_output("drover operator raft list-peers", rf"{new.private}:4647 \w+ true")
     shop.await_serving()
     volume = shop.second.member_volume(old)
+    shop.second.take_leadership_from(old)
     warning = shop.sh(f"drover node drain -enable -yes -detach {old.name} 2>&1")
     shop.second.renew_membership(old)
     shop.sh(releasing_command(warning, "etcd"), "y\n")
