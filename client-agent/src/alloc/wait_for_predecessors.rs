@@ -4,9 +4,12 @@
 //! The scheduler has given their resources to the new allocation. Running both at once would overcommit the node, and
 //! they could collide on a static port or a host volume.
 
+use std::collections::BTreeSet;
 use std::future;
 
+use model::job::Store;
 use model::{AllocId, AllocUpdate, Allocation, Node, TaskRunState};
+use sorting::Inserted;
 use tokio::sync::watch;
 
 use crate::alloc::registry::AllocRegistry;
@@ -80,18 +83,25 @@ fn returns_to_its_data(alloc: &Allocation, other: &Allocation) -> bool {
         && alloc.group().is_some_and(|group| group.pinning_volumes().next().is_some())
 }
 
-/// A newer version lacks the other's group, so the other is being stopped. Paths may have variables, so their texts do
-/// not show whether the two groups write the same data, and it is enough that each writes some.
+/// A newer version has a new group in place of the other's, and both write the same data. The job may keep the removed
+/// group until its canaries are promoted, so no group that existed before may wait for it.
 fn may_be_renamed_from(alloc: &Allocation, other: &Allocation) -> bool {
     let age = |one: &Allocation| (one.job.create_index, one.job.version);
-    let writes_alone = |one: &Allocation| {
-        let mut data = one.group().into_iter().flat_map(|group| group.data());
-        data.any(|data| data.is_written && !data.allows_many_writers())
-    };
     age(other) < age(alloc)
         && alloc.job.group(&other.task_group).is_none()
-        && writes_alone(alloc)
-        && writes_alone(other)
+        && other.job.group(&alloc.task_group).is_none()
+        && !alloc.is_canary()
+        && !unshared_data(alloc).is_disjoint(&unshared_data(other))
+}
+
+/// The names of the volumes and paths that it writes on this node, unless the job allows them many writers.
+fn unshared_data(alloc: &Allocation) -> BTreeSet<String> {
+    let all = alloc.group().into_iter().flat_map(|group| group.data());
+    let lasting = all.filter(|data| !matches!(data.store, Store::Disk { .. }));
+    lasting
+        .filter(|data| data.stays_behind() && !data.allows_many_writers())
+        .map(|data| data.to_string())
+        .inserted()
 }
 
 fn has_ended(update: &AllocUpdate) -> bool {

@@ -27,7 +27,7 @@ fn writer(name: &str, volume: &str) -> String {
 }
 
 fn bystander(name: &str) -> String {
-    group(name, "", "", "exec sleep 600")
+    group(name, "", "", "trap exit INT TERM; sleep 600 & wait")
 }
 
 fn disk() -> TempDir {
@@ -107,4 +107,25 @@ fn a_new_group_shares_a_static_volume_with_one_that_stays() {
     let agent = agent_with_a_static_volume(&disk);
     let versions = [writer("first", USES), writer("first", USES) + &writer("second", USES)];
     assert_eq!(rows_after(&agent, Some(&disk), versions), ["first starts", "second starts"]);
+}
+
+/// The job keeps a removed group until its canaries are promoted, so a canary that waited for that group would never start.
+#[test]
+fn a_renamed_group_waits_for_the_promotion_and_a_canary_does_not() {
+    if !can("unshare --mount true") {
+        return;
+    }
+    let disk = disk();
+    let agent = agent_with_a_static_volume(&disk);
+    let web = |seconds: u32| {
+        let canary = "update {\ncanary = 1\nauto_promote = true\nmin_healthy_time = \"1s\"\n}";
+        group(
+            "web",
+            &format!("{USES}\n{canary}"),
+            MOUNT,
+            &format!("trap exit INT TERM; sleep {seconds} & wait"),
+        )
+    };
+    let versions = [writer("first", USES) + &web(600), writer("second", USES) + &web(601)];
+    assert_eq!(rows_after(&agent, Some(&disk), versions), IN_TURN);
 }
