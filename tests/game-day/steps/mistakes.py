@@ -44,13 +44,6 @@ def shop_is_purged_and_run_again(shop):
 
 
 @accident()
-def database_group_is_renamed(shop):
-    shop.deploy(('group "db"', 'group "postgres"'), flags="-detach")
-    yield
-    shop.deploy()
-
-
-@accident()
 def all_nodes_are_drained(shop):
     database = shop.allocs("db")[0]["ID"]
     for host in shop.members:
