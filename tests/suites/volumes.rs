@@ -3,4 +3,5 @@
 pub(crate) mod csi;
 mod dynamic;
 mod handover;
+mod kept_writers;
 mod own;

@@ -262,7 +262,7 @@ impl AllocRunner {
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
                 let is_refused =
-                    self.record.row().may_have_ended || order == Order::Start && self.ends_without_disk();
+                    self.record.row().may_have_ended || order == Order::Start && self.ends_without_data();
                 let order = if is_refused { Order::Kill(KillReason::Stopped) } else { order };
                 if order != Order::Start || self.ready_to_start() {
                     self.tasks.order(&task, order);
@@ -350,12 +350,12 @@ impl AllocRunner {
     }
 
     /// True if it was stopped before it got its predecessor's disk. A poststop task would then wait for that disk, and
-    /// if it began without, the allocation would pass for the disk's owner.
-    fn ends_without_disk(&self) -> bool {
+    /// if it began without, the allocation would pass for the disk's owner. The same holds for another group's data.
+    fn ends_without_data(&self) -> bool {
+        let lacks_disk = || !matches!(self.setup, Setup::Done) && sticky_disk::inherits(&self.record.alloc());
         self.record.stopping()
-            && !matches!(self.setup, Setup::Done)
             && !self.tasks.any_started()
-            && sticky_disk::inherits(&self.record.alloc())
+            && (lacks_disk() || self.predecessors.awaits_other_group())
     }
 
     fn ready_to_start(&mut self) -> bool {
@@ -382,6 +382,12 @@ impl AllocRunner {
                 }
                 let is_readdressed = alloc.resources.ports != self.record.alloc().resources.ports;
                 self.record.update(alloc).await;
+                // A new version may let the two groups share their data.
+                if self.predecessors.awaits_other_group() {
+                    let (alloc, node) = (self.record.alloc(), self.context.tasks.node.now());
+                    self.predecessors =
+                        Predecessors::of(&alloc, &self.record.row().line, &self.context.registry, &node);
+                }
                 if is_readdressed && !self.ends() {
                     self.network.readdress(self.record.alloc());
                 }

@@ -4,12 +4,9 @@
 //! The scheduler has given their resources to the new allocation. Running both at once would overcommit the node, and
 //! they could collide on a static port or a host volume.
 
-use std::collections::BTreeSet;
 use std::future;
 
-use model::job::Store;
 use model::{AllocId, AllocUpdate, Allocation, Node, TaskRunState};
-use sorting::Inserted;
 use tokio::sync::watch;
 
 use crate::alloc::registry::AllocRegistry;
@@ -23,6 +20,8 @@ pub(super) struct Predecessors {
     running: Vec<(watch::Receiver<AllocUpdate>, IsOver)>,
     /// The networks that must be gone first. One is removed after its allocation has ended, and has its ports until then.
     networks: Vec<watch::Receiver<bool>>,
+    /// One of them belongs to another group, which writes the allocation's data. The job may keep that group for ever.
+    has_former_writer: bool,
 }
 
 impl Predecessors {
@@ -37,6 +36,10 @@ impl Predecessors {
                 && (alloc.resources.collide_with(&other.resources) || writes_after(alloc, &other, node))
         });
         let holders = Vec::from_iter(holders);
+        let has_former_writer = holders.iter().any(|listing| {
+            !runs_no_task(&listing.update.borrow())
+                && alloc.data_taken_from(&listing.alloc.borrow()).is_some()
+        });
         let networks = holders.iter().map(|listing| listing.is_network_gone.clone());
         let networks = networks.filter(|is_gone| !*is_gone.borrow()).collect();
         let all = replaced.chain(holders.into_iter().map(|listing| (listing, runs_no_task as IsOver)));
@@ -44,11 +47,16 @@ impl Predecessors {
         Predecessors {
             running: running.map(|(listing, is_over)| (listing.update.clone(), is_over)).collect(),
             networks,
+            has_former_writer,
         }
     }
 
     pub(super) fn all_ended(&self) -> bool {
         self.running.is_empty() && self.networks.is_empty()
+    }
+
+    pub(super) fn awaits_other_group(&self) -> bool {
+        self.has_former_writer && !self.all_ended()
     }
 
     /// Waits for one predecessor to end; never returns if none is left. Cancel-safe.
@@ -71,7 +79,8 @@ impl Predecessors {
 fn writes_after(alloc: &Allocation, other: &Allocation, node: &Node) -> bool {
     let is_same_job = (&alloc.namespace, &alloc.job_id) == (&other.namespace, &other.job_id);
     node.contested_volume(&Vec::from_iter(alloc.host_volumes()), other.host_volumes()).is_some()
-        || is_same_job && (returns_to_its_data(alloc, other) || may_be_renamed_from(alloc, other))
+        || is_same_job && returns_to_its_data(alloc, other)
+        || alloc.data_taken_from(other).is_some()
 }
 
 /// A protected group returns to a node that was lost. Its lost allocation may still run there, although the servers have
@@ -81,27 +90,6 @@ fn returns_to_its_data(alloc: &Allocation, other: &Allocation) -> bool {
         && !alloc.is_canary()
         && !other.is_canary()
         && alloc.group().is_some_and(|group| group.pinning_volumes().next().is_some())
-}
-
-/// A newer version has a new group in place of the other's, and both write the same data. The job may keep the removed
-/// group until its canaries are promoted, so no group that existed before may wait for it.
-fn may_be_renamed_from(alloc: &Allocation, other: &Allocation) -> bool {
-    let age = |one: &Allocation| (one.job.create_index, one.job.version);
-    age(other) < age(alloc)
-        && alloc.job.group(&other.task_group).is_none()
-        && other.job.group(&alloc.task_group).is_none()
-        && !alloc.is_canary()
-        && !unshared_data(alloc).is_disjoint(&unshared_data(other))
-}
-
-/// The names of the volumes and paths that it writes on this node, unless the job allows them many writers.
-fn unshared_data(alloc: &Allocation) -> BTreeSet<String> {
-    let all = alloc.group().into_iter().flat_map(|group| group.data());
-    let lasting = all.filter(|data| !matches!(data.store, Store::Disk { .. }));
-    lasting
-        .filter(|data| data.stays_behind() && !data.allows_many_writers())
-        .map(|data| data.to_string())
-        .inserted()
 }
 
 fn has_ended(update: &AllocUpdate) -> bool {

@@ -3,6 +3,7 @@
 mod desired;
 mod empty;
 mod event_kind;
+mod handover;
 mod leaving;
 mod pacing;
 mod standing;
@@ -171,7 +172,7 @@ pub struct Allocation {
     pub previous_allocation: AllocId,
     /// The allocation that replaces this one.
     pub next_allocation: AllocId,
-    /// The allocations of its name that have to end before its node learns of it.
+    /// The allocations of its name, or the former writers of its data, that have to end before its node learns of it.
     pub awaits: Rare<AllocId>,
     /// The delayed evaluation that will replace this allocation.
     pub follow_up_eval: EvalId,

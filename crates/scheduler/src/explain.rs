@@ -10,6 +10,7 @@ mod drivers;
 mod failure;
 mod findings;
 mod funnel;
+mod handover;
 mod health;
 mod history;
 mod holds;

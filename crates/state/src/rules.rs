@@ -159,6 +159,8 @@ pub enum Rule {
     GivenUpWorkStaysFinished,
     /// A tag changes nothing else of its version. Before, an older version became `pending`.
     TagsKeepTheStatus,
+    /// A group that takes over another's data on a different node awaits the former writer. Before, it started at once.
+    DataPassesInTurn,
     /// The registrations of a lost allocation stay, unlisted, until its node returns. Before, they were removed.
     LostServicesAreRemembered,
     /// A name in the mesh ends with its namespace, a team holds only names that its jobs have used, and a leaf says whose
@@ -279,6 +281,7 @@ impl Rule {
             | LateVersionsCount
             | FoundAllocsAreNotWithheld
             | KeptVersionsAreStable
+            | DataPassesInTurn
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
         }
     }

@@ -99,6 +99,18 @@ fn a_volume_for_one_writer_passes_between_groups_that_both_stay() {
 }
 
 #[test]
+fn a_static_volume_passes_between_groups_that_both_stay() {
+    if !can("unshare --mount true") {
+        return;
+    }
+    let disk = disk();
+    let agent = agent_with_a_static_volume(&disk);
+    let versions =
+        [writer("first", USES) + &bystander("second"), bystander("first") + &writer("second", USES)];
+    assert_eq!(rows_after(&agent, Some(&disk), versions), IN_TURN);
+}
+
+#[test]
 fn a_new_group_shares_a_static_volume_with_one_that_stays() {
     if !can("unshare --mount true") {
         return;

@@ -15,6 +15,7 @@ mod fit;
 mod gateway;
 mod go_duration;
 mod groups;
+mod handover;
 mod index_conflict;
 mod injected_faults;
 mod keyword;

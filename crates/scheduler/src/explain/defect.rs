@@ -5,6 +5,7 @@ use model::{Allocation, ClientStatus, EventKind, TaskEvent, TaskRunState, TaskSt
 use state::State;
 
 use super::checks::{FailingCheck, failing_checks, is_judged_by_checks};
+use super::handover::former_writer_wait;
 use super::wording::quoted;
 
 const PROXIES_SHOWN: usize = 3;
@@ -66,6 +67,9 @@ impl<'a> Defect<'a> {
             .filter(|node| node.holds_back(alloc) && alloc.client_status == ClientStatus::Pending)
         {
             return format!("{who} waits for its node. {}", node.admission_advice());
+        }
+        if let Some(wait) = former_writer_wait(state, alloc) {
+            return format!("{who} {wait}.");
         }
         match self {
             Defect::Absent if alloc.is_held() => super::maintenance::held(alloc),

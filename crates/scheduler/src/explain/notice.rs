@@ -11,6 +11,7 @@ use model::{Allocation, EvalStatus, Job, JobType};
 use state::{Gate, State};
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
+use super::handover::former_writer_wait;
 use super::reason::first_causes;
 use super::waiting::gate;
 use super::{
@@ -115,6 +116,7 @@ fn defect(state: &State, alloc: &Allocation) -> Option<Notice> {
             ("check", Outlook::Passing)
         }
         ConditionKind::Unhealthy => ("check", Outlook::Attention),
+        _ if former_writer_wait(state, alloc).is_some() => ("volume", Outlook::Passing),
         _ => return None,
     };
     Some(Notice::new(kind, outlook, defect.reason(state, alloc)))

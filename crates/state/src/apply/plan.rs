@@ -16,7 +16,7 @@ use smallvec::SmallVec;
 use sorting::Inserted;
 
 use super::Tx;
-use super::succession::Stopping;
+use super::succession::Forerunners;
 use crate::Rule;
 use crate::outcome::Outcome;
 use crate::table::Table;
@@ -61,7 +61,7 @@ impl Tx<'_> {
         }
         self.change_deployments_for(plan);
         if let Some(job) = job {
-            let (stopping, in_use) = (self.stopping(plan), self.copy_in_use(plan, &job));
+            let (forerunners, in_use) = (self.forerunners(plan, &job), self.copy_in_use(plan, &job));
             for update in &plan.in_place {
                 self.update_in_place(plan, update, &job);
             }
@@ -71,7 +71,7 @@ impl Tx<'_> {
                 if let Some(resources) =
                     resources.filter(|_| result.trimmed.binary_search(&placement.node_id).is_err())
                 {
-                    self.place(plan, placement, older.as_ref().unwrap_or(&in_use), resources, &stopping);
+                    self.place(plan, placement, older.as_ref().unwrap_or(&in_use), resources, &forerunners);
                     result.placed += 1;
                 }
             }
@@ -236,6 +236,7 @@ impl Tx<'_> {
         alloc.job_create_index = job.create_index;
         alloc.job_version = job.version;
         alloc.job = job.clone();
+        self.reconsider_former_writers(&mut alloc);
         alloc.modify_time_ns = self.now_ns;
         let other = alloc.deployment_id != update.deployment_id;
         if other {
@@ -269,7 +270,7 @@ impl Tx<'_> {
         placement: &Placement,
         job: &Arc<Job>,
         resources: AllocatedResources,
-        stopping: &Stopping,
+        forerunners: &Forerunners,
     ) {
         let Some(group) = job.group(&placement.task_group) else {
             return;
@@ -303,7 +304,7 @@ impl Tx<'_> {
             trace: self.trace.into(),
             ..Allocation::default()
         };
-        self.withhold(&mut alloc, stopping);
+        self.withhold(&mut alloc, forerunners);
         for preempted in &placement.preempted {
             self.preempt(*preempted, alloc.id);
         }
