@@ -1,6 +1,6 @@
 //! Says when data passes from one group of a job to another, as it does when a group is renamed.
 //!
-//! Two groups share data only if a version of the job gives it to both. Otherwise their allocations write it in turn.
+//! Two groups share data only if a version of the job runs both on it. Otherwise their allocations write it in turn.
 //! The client agent enforces that on its node, and the servers do between nodes.
 
 use std::collections::BTreeSet;
@@ -20,8 +20,9 @@ impl Allocation {
         let is_in_reach = |data: &Data<'_>| {
             self.node_id == former.node_id || data.travels() && former.is_only_writer_of(data)
         };
-        let shared_before = self.data_in(former.job.group(&self.task_group));
-        let shared_now = former.data_in(self.job.group(&former.task_group));
+        let runs = |group: &&TaskGroup| group.count > 0;
+        let shared_before = self.data_in(former.job.group(&self.task_group).filter(runs));
+        let shared_now = former.data_in(self.job.group(&former.task_group).filter(runs));
         let wanted = self.data_in(self.group());
         let held = former.group()?.exclusive_data().filter(is_in_reach).map(|data| former.name_of(&data));
         held.filter(|name| wanted.contains(name))
@@ -41,7 +42,7 @@ impl Allocation {
         all.filter(|data| data.travels() && self.is_only_writer_of(data)).map(|data| self.name_of(&data))
     }
 
-    /// Data that a group writes from several nodes at once can bear one more writer.
+    /// Data that several allocations of a group write at once can bear one more writer.
     fn is_only_writer_of(&self, data: &Data<'_>) -> bool {
         !self.job.kind.runs_on_every_node()
             && (is_per_alloc(data) || self.group().is_some_and(|group| group.count <= 1))

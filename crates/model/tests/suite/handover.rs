@@ -59,6 +59,8 @@ fn groups_share_what_either_version_gives_to_both() {
         &[&second, &container("first", json!({}))],
         1
     ));
+    let idle = |group: &TaskGroup| TaskGroup { count: 0, ..group.clone() };
+    assert!(passes(&[&first, &idle(&second)], &[&second, &idle(&first)], 1));
     assert!(!passes(&[&first, &second], &[&second], 1));
     assert!(!passes(&[&first], &[&second, &first], 1));
 }
