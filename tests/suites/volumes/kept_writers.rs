@@ -1,8 +1,8 @@
-//! A version renames a group that writes a volume, and the job keeps the former group until a canary is promoted.
+//! A group takes over a volume whose former writer the job does not stop at once, as while a canary awaits its promotion.
 
 use tests::eventually::{eventually, in_memory};
 
-use crate::setups::job_file::{block, only_on};
+use crate::setups::job_file::{block, only_on, update};
 use crate::setups::site::Site;
 
 const CANARY: &str = "update {\ncanary = 1\nmin_healthy_time = \"0s\"\n}";
@@ -90,4 +90,29 @@ async fn a_revert_ends_the_renamed_group_without_its_poststop_task() {
         .await;
         assert_eq!(site.words("rows"), ["first-starts"]);
     }
+}
+
+#[tokio::test]
+async fn a_rolling_swap_of_volumes_says_how_it_can_go_on() {
+    let mut site = Site::start(0).await;
+    let offer =
+        |name: &str| block(&format!("host_volume \"{name}\""), &format!("path = {:?}", site.file("")));
+    site.add_node(&(offer("x") + &offer("y"))).await;
+    let job = |sources: [&str; 2], max_parallel: u32| {
+        let groups = ["a", "b"].into_iter().zip(sources).map(|(name, source)| {
+            let volume = block("volume \"v\"", &format!(r#"type = "host", source = "{source}""#));
+            let pace = update(&format!("max_parallel = {max_parallel}"));
+            group(name, &format!("count = 2\n{volume}{pace}"), "exec sleep 600")
+        });
+        site.write("job.hcl", &format!("job \"db\" {{\n{}}}\n", String::from_iter(groups)));
+    };
+    job(["x", "y"], 1);
+    site.prints("job run job.hcl", 0, "").await;
+    job(["y", "x"], 1);
+    site.prints("job run -detach job.hcl", 0, "").await;
+    site.until("db", "the first replacements", |seen| seen.allocs.len() == 6).await;
+    site.prints("job explain db", 0, "as when two groups swap volumes, raise max_parallel").await;
+    job(["y", "x"], 2);
+    site.prints("job run job.hcl", 0, "").await;
+    site.until("db", "the swap", |seen| seen.live_of(2).len() == 4).await;
 }
