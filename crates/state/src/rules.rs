@@ -155,6 +155,8 @@ pub enum Rule {
     ScalingKeepsFailure,
     /// An operator's removal of a machine gives up its allocations. Before, those with `replace = false` were awaited.
     RemovalGivesAllocationsUp,
+    /// The node of a removed machine cannot register. Before, only the server that the agent had reached checked that.
+    RemovedMachinesRegisterNoNode,
     /// Batch work that a restore gives up stays finished if its tasks have ended. Before, it counted as lost, and ran again.
     GivenUpWorkStaysFinished,
     /// A tag changes nothing else of its version. Before, an older version became `pending`.
@@ -267,6 +269,7 @@ impl Rule {
             | ProtectionCountsAtOnce
             | ScalingKeepsFailure
             | RemovalGivesAllocationsUp
+            | RemovedMachinesRegisterNoNode
             | GivenUpWorkStaysFinished
             | LostServicesAreRemembered
             | MeshNamesFollowTheirUse

@@ -3,6 +3,7 @@
 use model::condition::ConditionKind;
 use model::id::NodeId;
 use model::injected_faults::{self, Bug};
+use model::machine::MachineRefusal;
 use model::node::class::computed_class;
 use model::node::{Eligibility, NODE_EVENTS_MAX, NodeEvent};
 use model::resources::ports::readdressed;
@@ -18,6 +19,10 @@ use crate::state::State;
 
 impl Tx<'_> {
     pub(super) fn register_node(&mut self, node: &Node, seed: Seed) -> Outcome {
+        // The server that has admitted the agent may not have applied the removal yet.
+        if self.state.removed_key(node.id).is_some() && self.has_rule(Rule::RemovedMachinesRegisterNoNode) {
+            return Outcome::Refused(MachineRefusal::RemovedKey.into());
+        }
         let old = self.state.node(node.id).cloned();
         if old.as_ref().is_some_and(|old| old.secret_hash != node.secret_hash) {
             return Outcome::Refused(Refusal::WrongNodeSecret);

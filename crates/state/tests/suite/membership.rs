@@ -3,7 +3,7 @@
 use model::machine::{
     COLLECTED_KEYS_MAX, CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal, MachineRole,
 };
-use model::{FeatureLevel, NodeId};
+use model::{FeatureLevel, Node, NodeId};
 use state::{Command, Envelope, MachineStanding, MembershipChange, Operation, Outcome, Seed, State};
 use test_cluster::{Cluster, Setup};
 use uuid::Uuid;
@@ -54,6 +54,19 @@ fn no_token_admits_a_removed_key() {
     remove(&mut state, 1);
     assert_stays_out(&mut state, 1);
     assert_eq!(state.join_tokens().next().unwrap().uses, 1);
+}
+
+/// A follower admits an agent by its own state, in which the removal may still be missing.
+#[test]
+fn a_registration_that_follows_the_removal_brings_no_node_back() {
+    let mut state = founded("own", FeatureLevel::KNOWN);
+    let id = machine(1).id;
+    let register = || Command::RegisterNode { node: Box::new(Node { id, ..Node::default() }), seed: SEED };
+    join(&mut state, 1);
+    assert_eq!(apply(&mut state, register()).outcome, Outcome::Done);
+    remove(&mut state, 1);
+    assert_eq!(apply(&mut state, register()).outcome, Outcome::Refused(MachineRefusal::RemovedKey.into()));
+    assert!(state.node(id).is_none());
 }
 
 #[test]
