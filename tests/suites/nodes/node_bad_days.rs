@@ -55,6 +55,10 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
         site.run(&job).await;
         site.until(job.id, "its start", |seen| seen.live().len() == 1).await;
     }
+    // An allocation that has not come so far would wait for room, and attempt no start.
+    let waits =
+        async || site.command("job explain begun").await.1.contains("waits for the data of a template");
+    eventually("the wait for the variable", waits).await;
 
     assert!(fs::write(dir.join("filler"), vec![1; 100 << 20]).is_err());
     site.put("/v1/var/nomad/jobs", json!({ "Items": { "v": "needs room" } })).await;
