@@ -3,6 +3,7 @@
 containers, cgroups, bridge, firewall rules, entries in Consul. Usage: beside.py DROVER, with NOMAD_BIN set."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -65,16 +66,17 @@ def start_engine(site: Machine) -> None:
     printed("docker", "rm", container)
 
 
+def cgroups_of(allocs: list[str]) -> list[Path]:
+    """Other tests remove their cgroups meanwhile. `os.walk` passes over a folder that is gone; `Path.glob` fails."""
+    folders = (folder for folder, _, _ in os.walk("/sys/fs/cgroup"))
+    return [Path(folder) for folder in folders if "/nomad" in folder and any(id in folder for id in allocs)]
+
+
 def on_the_machine(allocs: list[str]) -> dict[str, set[str]]:
-    """All that could be Nomad's. Other tests may have cgroups too, so only those of these allocations count."""
+    """All that could be Nomad's."""
     ids = printed("docker", "ps", "-aq").split()
-    groups = [
-        path
-        for path in Path("/sys/fs/cgroup").glob("**/nomad*/**/cgroup.procs")
-        if any(id in str(path) for id in allocs)
-    ]
     limits = ("cgroup.procs", "cpuset.cpus", "cpu.shares", "cpu.weight", "memory.limit_in_bytes", "memory.max")
-    files = [file for group in groups for name in limits if (file := group.with_name(name)).exists()]
+    files = [file for group in cgroups_of(allocs) for name in limits if (file := group / name).exists()]
     addresses = json.loads(printed("ip", "-j", "address", "show", "nomad"))[0]["addr_info"]
     return {
         "containers": set(
