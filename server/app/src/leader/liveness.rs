@@ -1,8 +1,9 @@
 //! Collects node heartbeats from all servers for the leader. It tracks which server holds each session, and for how
 //! long that server could not have passed on a heartbeat.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use controllers::heartbeat::Heartbeats;
 use model::NodeId;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -23,8 +24,8 @@ pub struct Liveness {
 
 #[derive(Default)]
 struct Inner {
-    heard: BTreeSet<NodeId>,
-    ended: BTreeMap<NodeId, Ended>,
+    heard: BTreeMap<NodeId, u64>,
+    ended: BTreeMap<NodeId, Vec<Ended>>,
     holders: BTreeMap<NodeId, Holder>,
     servers: BTreeMap<u64, Listener>,
     /// How much of this server's deafness the nodes without a session have been excused for, ms.
@@ -55,16 +56,39 @@ impl Listener {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ended {
     pub at_ms: u64,
+    /// When the node's last heartbeat was reported, unless [`Liveness::take`] has returned that one already.
+    pub heard_ms: Option<u64>,
     /// For how long before that the node could not have been heard.
     pub deaf_ms: u64,
 }
 
 /// The changes since the last [`Liveness::take`]. No node is in both collections.
 pub struct LivenessChanges {
-    pub heard: BTreeSet<NodeId>,
-    pub ended: BTreeMap<NodeId, Ended>,
+    /// When each node's last heartbeat was reported, ms.
+    pub heard: BTreeMap<NodeId, u64>,
+    /// The ends since each node's last heartbeat, oldest first. A refused attempt to connect is one too.
+    pub ended: BTreeMap<NodeId, Vec<Ended>>,
     /// For how long this server could not have heard a node that opens a session, ms.
     pub deaf_ms: u64,
+}
+
+impl LivenessChanges {
+    /// Moves the deadlines of the nodes whose connection has ended.
+    ///
+    /// A node gets the failover time only if it was not silent before the end. So each end is judged with all that came
+    /// before it, or a leader that takes the changes late would count its own delay as the node's silence.
+    pub fn apply_ends(&self, heartbeats: &mut Heartbeats) {
+        for (&node, ends) in &self.ended {
+            for ended in ends {
+                if let Some(heard_ms) = ended.heard_ms {
+                    // A node that is down stays down, because it has no connection now.
+                    heartbeats.alive(node, heard_ms);
+                }
+                heartbeats.excuse(node, ended.deaf_ms);
+                heartbeats.ended(node, ended.at_ms);
+            }
+        }
+    }
 }
 
 impl Liveness {
@@ -91,7 +115,7 @@ impl Liveness {
         }
         for node in heard {
             inner.holders.insert(node, Holder { server, deaf_ms });
-            inner.heard.insert(node);
+            inner.heard.insert(node, now_ms);
             inner.ended.remove(&node);
         }
         if !inner.is_empty() {
@@ -170,7 +194,7 @@ impl Inner {
     fn end(&mut self, node: NodeId, at_ms: u64) {
         let deaf_ms = self.excuse(node, at_ms);
         self.holders.remove(&node);
-        self.heard.remove(&node);
-        self.ended.insert(node, Ended { at_ms, deaf_ms });
+        let heard_ms = self.heard.remove(&node);
+        self.ended.entry(node).or_default().push(Ended { at_ms, heard_ms, deaf_ms });
     }
 }

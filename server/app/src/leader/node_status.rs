@@ -14,11 +14,8 @@ pub(super) fn report(liveness: &Liveness, leader: &mut Leader, state: &State, no
             leader.heartbeats.excuse(node, signs.deaf_ms);
         }
     }
-    for (node, ended) in signs.ended {
-        leader.heartbeats.excuse(node, ended.deaf_ms);
-        leader.heartbeats.ended(node, ended.at_ms);
-    }
-    signs.heard.iter().for_each(|node| leader.on_heard(*node, now));
+    signs.apply_ends(&mut leader.heartbeats);
+    signs.heard.keys().for_each(|node| leader.on_heard(*node, now));
     for node in leader.heartbeats.overdue(now.ms()) {
         leader.heartbeats.excuse(node, liveness.excuse(node, now.ms()));
     }
