@@ -27,7 +27,7 @@ stage second timed '' docs
 second() { follow_orders second; }
 stage third timed slow_build ''
 third() { follow_orders third; }
-release_stage last timed '' ''
+release_stage last timed slow_build ''
 last() { follow_orders last; }
 run_or_list "$@"
 """
