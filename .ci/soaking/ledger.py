@@ -14,6 +14,10 @@ SEEDS = 2**30
 ORDER: dict[Result | None, int] = {"interrupted": 0, "skipped": 2, "failed": 3}
 
 
+class NoPassToKeep(Exception):
+    """The last attempt at these stages was no pass, or there was none."""
+
+
 class Ledger:
     """The results on the sources as they are when this is made. `seed` replaces the seeds that would be drawn."""
 
@@ -46,6 +50,19 @@ class Ledger:
             inputs = self._catalog.inputs_of(stage, self._sources) if other else None
             if other and other.inputs == inputs and (own is None or own.inputs != inputs):
                 records.save(stage.name, other)
+
+    def keep(self, stages: list[Step], passes: dict[str, Record]) -> None:
+        """Lets passes on earlier sources count for these. `passes` are those of the receipt.
+
+        It keeps none if the last attempt at one of the stages was no pass, because that could hide a failure.
+        """
+        earlier = {stage: records.load(stage.name) or passes.get(stage.name) for stage in stages}
+        passed = {stage: record for stage, record in earlier.items() if record and record.result == "passed"}
+        if unpassed := [stage.name for stage in stages if stage not in passed]:
+            raise NoPassToKeep(" ".join(unpassed))
+        for stage, record in passed.items():
+            inputs, ran_on = self._catalog.inputs_of(stage, self._sources), record.kept_from or record.inputs
+            records.save(stage.name, replace(record, inputs=inputs, kept_from="" if ran_on == inputs else ran_on))
 
     def forget_passes(self, stages: list[Step]) -> None:
         for stage in stages:

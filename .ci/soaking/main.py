@@ -18,7 +18,7 @@ import receipt
 import records
 from catalog import Catalog, Step
 from lanes import Builds, Lanes
-from ledger import Ledger
+from ledger import Ledger, NoPassToKeep
 
 FAILED = 1
 UNFINISHED = 3
@@ -38,6 +38,7 @@ def arguments(catalog: Catalog) -> argparse.Namespace:
     add("--release", action="store_true", help="also run the stages that only a release needs")
     add("--size", type=positive, default=USUAL_SIZE, help=f"the size of the searches; the default is {USUAL_SIZE}")
     add("--again", action="store_true", help="forget which stages have passed, and run them with new seeds")
+    add("--keep", action="store_true", help="run nothing, and let the named stages' earlier passes count after a fix")
     add("--status", action="store_true", help="run nothing, and only say what is left")
     options = parser.parse_intermixed_args()
 
@@ -48,6 +49,8 @@ def arguments(catalog: Catalog) -> argparse.Namespace:
     for name in options.words:
         if name not in known:
             parser.error(f"there is no stage {name}; there are: {' '.join(known)}")
+    if options.keep and (options.again or options.status or not options.words):
+        parser.error("--keep needs the stages that the fix cannot affect, and neither --again nor --status")
     seed = os.environ.get("DROVER_SOAK_SEED", "")
     if seed and not seed.isdecimal():
         parser.error(f"DROVER_SOAK_SEED must be a number, and is {seed}")
@@ -75,6 +78,12 @@ def work(catalog: Catalog, stages: list[Step], options: argparse.Namespace) -> B
         except BlockingIOError:
             sys.exit("soak: another soak runs in this checkout")
         ledger = Ledger(catalog, options.size, options.seed)
+        if options.keep:
+            try:
+                ledger.keep(stages, receipt.read())
+            except NoPassToKeep as names:
+                sys.exit(f"soak: nothing was kept, because these stages have no pass to keep: {names}")
+            return Builds()
         if options.again:
             ledger.forget_passes(stages)
         left = ledger.left(stages)
@@ -96,7 +105,9 @@ def interrupt_once(*_: object) -> None:
 def report(stages: list[Step], ledger: Ledger, builds: Builds) -> int:
     """Prints the state of the soak, and returns the exit status."""
     left = ledger.left(stages)
-    print(f"soak: {len(stages) - len(left)} of {len(stages)} stages have passed on these sources")
+    print(f"soak: {len(stages) - len(left)} of {len(stages)} stages have passed")
+    if sentence := receipt.sentence_on_kept({stage.name: one for stage in stages if (one := ledger.current(stage))}):
+        print(sentence)
     for build in builds.failed:
         print(f"FAILED: the build {build}, see {records.log_of(build)}")
     for build, lacks in builds.skipped.items():
@@ -135,7 +146,7 @@ def main() -> int:
     # This ledger is a new one, because the sources may have changed meanwhile.
     ledger = Ledger(catalog, options.size, options.seed)
     status = report(stages, ledger, builds)
-    if options.release and not options.status:
+    if (options.release or options.keep) and not options.status:
         renew_receipt(catalog)
     if not options.words and not options.release:
         names = " ".join(stage.name for stage in catalog.stages() if stage.is_for_release)

@@ -24,6 +24,8 @@ class Record:
     failures: int
     # For a skipped stage, what the machine lacks.
     lacks: str = ""
+    # For a pass that was kept over a late fix, the digest of the sources on which the stage has run.
+    kept_from: str = ""
 
 
 def load(stage: str) -> Record | None:

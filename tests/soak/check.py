@@ -76,6 +76,27 @@ class Soak(unittest.TestCase):
         self.expect(0, ["second", "last"], "--release")
         self.expect(0, ["first"], "--again", "first")
 
+    def test_a_pass_that_is_kept_over_a_fix_counts_and_is_named_everywhere(self) -> None:
+        self.expect(0, [*ALL, "last"], "--release")
+        for fix in ("a fix", "a second fix"):
+            self.checkout.write("crates/model/src/lib.rs", fix)
+            shutil.rmtree(self.checkout.root / "target/soak")
+            self.expect(0, [], "--keep", "first", "last")
+            shutil.rmtree(self.checkout.root / "target/soak")
+            self.assertIn("kept from earlier sources: first last\n", self.expect(0, ["second", "third"], "--release"))
+        check = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
+        self.assertEqual((check.returncode, check.stderr), (0, "kept from earlier sources: first last\n"))
+        self.assertNotIn("kept", self.expect(0, ["first"], "--again", "first"))
+
+    def test_only_a_pass_can_be_kept(self) -> None:
+        self.expect(0, ["first", "second"], "--release", "first", "second")
+        self.checkout.write("target/fail-first")
+        self.expect(FAILED, ["first"], "--again", "first")
+        self.checkout.write("crates/model/src/lib.rs", "a fix")
+        self.assertIn("no pass to keep: first third\n", self.checkout.soak("--keep", *ALL).stderr)
+        self.assertIn("0 of 3 stages", self.expect(UNFINISHED, [], "--status"))
+        self.assertIn("--keep needs the stages", self.checkout.soak("--keep").stderr)
+
     def test_an_interrupted_soak_goes_on_with_the_same_seed(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
             with self.subTest(signal=number):
