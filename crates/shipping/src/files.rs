@@ -68,7 +68,7 @@ impl Files {
                 // The size counts also if the file cannot be read, or a sink would pass over its end.
                 let head =
                     open.as_ref().and_then(|open| head_of(open).ok()).unwrap_or_else(|| file.head.clone());
-                let was_emptied = !head.starts_with(&file.head);
+                let was_emptied = !head.starts_with(without_last_zeros(&file.head));
                 if was_emptied || size < file.size {
                     self.times.retain(|place, _| place.0 != number);
                 }
@@ -174,6 +174,11 @@ impl LogFile {
 fn newest_of(all: &[Found]) -> Option<&Found> {
     let last_write_ns = all.iter().filter(|file| file.deleted.is_none()).map(|file| file.modified_ns).max();
     all.iter().rfind(|file| file.deleted.is_none() || Some(file.modified_ns) >= last_write_ns)
+}
+
+/// A power cut can leave zeros in place of a file's last lines. The copy of a container's output writes those lines again.
+fn without_last_zeros(head: &[u8]) -> &[u8] {
+    &head[..head.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)]
 }
 
 fn head_of(file: &File) -> io::Result<Vec<u8>> {

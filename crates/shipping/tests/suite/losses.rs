@@ -1,5 +1,6 @@
 //! Each loss is counted once, has a line in its stream, and needs attention.
 
+use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,6 +45,25 @@ async fn unsent_lines_of_an_emptied_file_are_a_loss() {
     std::fs::write(node.logs(0).join("task.stdout.0"), "a line that is longer than both\n").unwrap();
     assert_eq!(after_loss(&loki, &mut node, "emptied").await, ["a line that is longer than both"]);
     assert_eq!(node.counted("lost_bytes"), 7);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_zeros_of_a_power_cut_are_no_loss_when_the_engine_has_their_lines() {
+    let text = "one\ntwo\nthree\n";
+    for synced in ["", "one\n", "one\ntw"] {
+        let loki = Loki::start().await;
+        let mut node = Node::stopped(Loki::sink(&loki));
+        let zeros = "\0".repeat(text.len() - synced.len());
+        node.write_old_file(0, "task.stdout.0", &format!("{synced}{zeros}"), 1);
+        node.restart().await;
+        // The copy of the container's output cuts the zeros off, and writes what the engine has.
+        let file = File::options().append(true).open(node.logs(0).join("task.stdout.0")).unwrap();
+        file.set_len(synced.len() as u64).unwrap();
+        node.print(0, &text[synced.len()..]);
+        node.end().await;
+        assert_eq!(loki.lock().texts, ["one", "two", "three"], "{synced:?}");
+        assert_eq!((node.counted("lost_bytes"), node.trouble().as_str()), (0, ""), "{synced:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
