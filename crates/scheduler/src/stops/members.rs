@@ -92,6 +92,8 @@ struct Reading<'r, 'a> {
     migrate: MigrateStrategy,
     /// By their names.
     surging: BTreeMap<&'a str, &'a Allocation>,
+    /// The healthy allocations that a drain that still goes on has moved: the latest create index for each name.
+    drained: OnceCell<BTreeMap<&'a str, u64>>,
     is_updating: bool,
     advances: bool,
     lacks_room: bool,
@@ -114,6 +116,7 @@ impl<'a> Roll<'_, 'a> {
                 .filter(|alloc| alloc.surges())
                 .map(|alloc| (alloc.name.as_str(), alloc))
                 .inserted(),
+            drained: OnceCell::new(),
             is_updating,
             advances: state.gate(job, group, state.open_deployment(job)).advances(),
             lacks_room: !self.is_evaluated && state.has_unplaced(job, &group.name),
@@ -204,17 +207,17 @@ impl<'a> Reading<'_, 'a> {
             (stays(alloc) && alloc.client_status == ClientStatus::Running).then(|| self.health(alloc));
         match health.flatten() {
             Some(true) if injected_faults::is_active(Bug::DrainIgnoresChecks) => None,
-            Some(true) => (replaces_healthy(state, alloc) && !member.serves(state)).then_some(Claim::Broken),
+            Some(true) => (self.succeeds_healthy(alloc) && !member.serves(state)).then_some(Claim::Broken),
             // No waiting would mend one that was unhealthy before the drain.
-            Some(false) if !replaces_healthy(state, alloc) && !self.outlasts_healthy(alloc) => None,
+            Some(false) if !self.succeeds_healthy(alloc) => None,
             Some(false) => Some(if member.serves(state) { Claim::Unsettled } else { Claim::Broken }),
             None if lacks_room || is_away(alloc) || alloc.is_held() => Some(Claim::Unsettled),
             None if is_moved(alloc) => Some(Claim::UnderWay),
             None if alloc.terminal() || alloc.verdict().is_some() => {
-                Some(if replaces_healthy(state, alloc) { Claim::Broken } else { Claim::Unsettled })
+                Some(if self.succeeds_healthy(alloc) { Claim::Broken } else { Claim::Unsettled })
             }
             None if state.alloc(alloc.previous_allocation).is_some_and(|before| is_moved(before))
-                || replaces_healthy(state, alloc) =>
+                || self.succeeds_healthy(alloc) =>
             {
                 Some(Claim::UnderWay)
             }
@@ -241,16 +244,29 @@ impl<'a> Reading<'_, 'a> {
         health_for_move(self.roll.state, alloc, &self.migrate, self.roll.now_ns)
     }
 
+    /// True if the group relies on this allocation because a drain that still goes on has moved a healthy one.
+    fn succeeds_healthy(&self, alloc: &Allocation) -> bool {
+        replaces_healthy(self.roll.state, alloc) || self.outlasts_healthy(alloc)
+    }
+
     /// True if a drain that still goes on moves the healthy stand-in that this allocation has found when its node came back.
     fn outlasts_healthy(&self, alloc: &Allocation) -> bool {
         !alloc.status_changes.is_empty()
-            && self.roll.allocs.iter().any(|other| {
-                other.name == alloc.name
-                    && other.create_index > alloc.create_index
-                    && other.verdict() == Some(true)
-                    && other.is_moving()
-                    && self.roll.state.is_on_draining_node(other)
-            })
+            && self.drained().get(alloc.name.as_str()).is_some_and(|created| *created > alloc.create_index)
+    }
+
+    fn drained(&self) -> &BTreeMap<&'a str, u64> {
+        let Roll { state, allocs, .. } = self.roll;
+        self.drained.get_or_init(|| {
+            let mut drained = BTreeMap::new();
+            for alloc in allocs {
+                if alloc.verdict() == Some(true) && alloc.is_moving() && state.is_on_draining_node(alloc) {
+                    let latest = drained.entry(alloc.name.as_str()).or_default();
+                    *latest = alloc.create_index.max(*latest);
+                }
+            }
+            drained
+        })
     }
 }
 
