@@ -104,6 +104,23 @@ async fn readers_that_have_stopped_take_only_their_teams_share() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn stopped_readers_of_a_file_hold_no_threads_of_its_node() {
+    const READERS: usize = 40;
+    let large = Large::start(Size { allocs: 10, budget_mb: 350, client_budget_mb: 0, ..Size::SMALL }).await;
+    let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
+    let threads = format!("/proc/{}/task", large.cluster.pid(CLIENT).unwrap());
+    let count_threads = || std::fs::read_dir(&threads).unwrap().count();
+    let before = count_threads();
+    let mut stopped = Vec::new();
+    for _ in 0..READERS {
+        let mut reader = Reader::get(&large, "a", &path).await;
+        assert_eq!(reader.head().await.0, 200);
+        stopped.push(reader);
+    }
+    eventually("the end of the readers' threads", async || count_threads() < before + READERS / 2).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_event_is_encoded_once_for_all_streams() {
     let large = Large::start(Size { allocs: 10, ..Size::SMALL }).await;
     let mut streams = Vec::new();

@@ -1,13 +1,13 @@
 //! Streams a file, either raw or as frames that follow its growth.
 
 use std::fs::File;
-use std::io::{Read, Seek, SeekFrom};
+use std::io::{Read, Seek, SeekFrom, Take};
 use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
 use bytes::Bytes;
-use futures::stream::StreamExt;
+use futures::stream::{self, Stream, StreamExt};
 use proto::fs_request::FsError;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -32,11 +32,26 @@ fn failed(path: &str, error: &std::io::Error) -> FsError {
     FsError::new(500, format!("read {path}: {error}"))
 }
 
-/// The next piece, at most `most` bytes; empty at the end.
-fn piece(file: &mut File, most: u64) -> std::io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    file.take(most.min(CHUNK_BYTES as u64)).read_to_end(&mut bytes)?;
-    Ok(bytes)
+/// Reads the next piece into an empty buffer, which stays empty at the end.
+fn piece(file: &mut impl Read, mut buffer: Vec<u8>) -> std::io::Result<Vec<u8>> {
+    file.take(CHUNK_BYTES as u64).read_to_end(&mut buffer)?;
+    Ok(buffer)
+}
+
+/// The rest of a file. It takes a thread only for each read, because its reader may stop for minutes.
+fn pieces(file: Take<File>) -> impl Stream<Item = Bytes> {
+    stream::unfold(file, async |mut file| {
+        let buffer = new_buffer();
+        let read = runtime::task::spawn_blocking(move || piece(&mut file, buffer).map(|bytes| (bytes, file)));
+        // The headers are already sent, so an error can only truncate the body.
+        let (bytes, file) = read.await.ok()?.ok()?;
+        (!bytes.is_empty()).then(|| (Bytes::from(bytes), file))
+    })
+}
+
+/// Call this outside the blocking threads, or each of those keeps the allocator's pages for such buffers while it idles.
+fn new_buffer() -> Vec<u8> {
+    Vec::with_capacity(CHUNK_BYTES)
 }
 
 fn seek(file: &mut File, path: &str, offset: i64) -> Result<u64, FsError> {
@@ -53,29 +68,19 @@ pub(super) async fn plain(
     limit: i64,
 ) -> Result<HttpAnswer, FsError> {
     let tree = Tree::of(listing);
-    let mut left = u64::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(u64::MAX);
+    let limit = u64::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(u64::MAX);
+    let buffer = new_buffer();
     let begin = blocking(move || {
         let mut file = tree.read(&path)?;
         seek(&mut file, &path, offset)?;
-        let first = piece(&mut file, left).map_err(|error| failed(&path, &error))?;
+        let mut file = file.take(limit);
+        let first = piece(&mut file, buffer).map_err(|error| failed(&path, &error))?;
         Ok((file, first))
     });
-    let (mut file, first) = begin.await?;
+    let (file, first) = begin.await?;
     // Go sends no content type for an empty body.
     let kind = if first.is_empty() { "" } else { content_type::detect(&first) };
-    let (sender, chunks) = mpsc::channel(CHUNKS_MAX);
-    runtime::task::spawn_blocking(move || {
-        let mut next = first;
-        while !next.is_empty() {
-            left = left.saturating_sub(next.len() as u64);
-            if sender.blocking_send(Bytes::from(next)).is_err() {
-                return;
-            }
-            // The headers are already sent, so an error can only truncate the body.
-            next = piece(&mut file, left).unwrap_or_default();
-        }
-    });
-    let body = ReceiverStream::new(chunks).boxed();
+    let body = stream::iter([Bytes::from(first)]).chain(pieces(file).fuse()).boxed();
     Ok(HttpAnswer { status: 200, content_type: kind.to_owned(), body })
 }
 
@@ -143,7 +148,7 @@ impl FrameReader {
     async fn run(mut self) {
         let mut beat = Instant::now() + HEARTBEAT_EVERY;
         loop {
-            match piece(&mut self.file, u64::MAX) {
+            match piece(&mut self.file, Vec::new()) {
                 Ok(bytes) if !bytes.is_empty() => {
                     self.offset += bytes.len() as u64;
                     let frame = self.frame(&bytes);
