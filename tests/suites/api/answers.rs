@@ -5,6 +5,7 @@ mod crowd;
 mod every_route;
 mod forwarded;
 mod large;
+mod peak;
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};

@@ -9,6 +9,7 @@ use tests::eventually::eventually;
 use super::calls::{self, Call};
 use super::crowd::{self, Reader};
 use super::large::{CLIENT, Large, SERVER, Size};
+use super::peak::Peak;
 
 /// A health check that takes longer counts as unanswered.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -81,18 +82,21 @@ struct Trial<'a> {
     count: usize,
     /// For each agent, what it took before the first crowd, and its budget.
     limits_mib: [usize; 2],
+    peaks: [Peak; 2],
     lines: Vec<String>,
     faults: Vec<String>,
 }
 
 impl<'a> Trial<'a> {
     fn new(large: &'a Large, size: Size, count: usize) -> Self {
-        let before = [SERVER, CLIENT].map(|agent| peak_mib(&process(large, agent)));
+        let mut peaks = [SERVER, CLIENT].map(|agent| Peak::of(process(large, agent)));
+        let before = peaks.each_mut().map(Peak::take_mib);
         let lines = vec![format!("{before:?} MiB before the first crowd")];
         Trial {
             large,
             count,
             limits_mib: [(before[SERVER] + size.budget_mb).min(512), before[CLIENT] + size.client_budget_mb],
+            peaks,
             lines,
             faults: Vec::new(),
         }
@@ -168,13 +172,11 @@ impl<'a> Trial<'a> {
     /// Returns the peaks of both agents since the last check.
     fn check_memory(&mut self, call: &Call) -> [usize; 2] {
         [SERVER, CLIENT].map(|agent| {
-            let process = process(self.large, agent);
-            let (peak, limit) = (peak_mib(&process), self.limits_mib[agent]);
+            let (peak, limit) = (self.peaks[agent].take_mib(), self.limits_mib[agent]);
             if peak > limit {
                 self.faults
                     .push(format!("above the limit of {limit} MiB, agent {agent} took {peak}: {call}"));
             }
-            fs::write(process + "/clear_refs", "5").unwrap();
             peak
         })
     }
@@ -207,9 +209,4 @@ async fn check_health(large: &Large, slowest: &mut Duration) {
         *slowest = began.elapsed().max(*slowest);
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-}
-
-fn peak_mib(process: &str) -> usize {
-    let status = fs::read_to_string(format!("{process}/status")).unwrap();
-    status.split("VmHWM:").nth(1).unwrap().split_whitespace().next().unwrap().parse::<usize>().unwrap() >> 10
 }
