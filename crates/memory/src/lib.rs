@@ -12,4 +12,4 @@ mod purging;
 
 pub use allocator::{Allocator, Counts, counts};
 pub use huge_pages::{allow_huge_pages, forbid_huge_pages, resident};
-pub use purging::return_freed_at_once;
+pub use purging::{return_freed_at_once, return_spare_pages};

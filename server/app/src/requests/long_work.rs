@@ -72,6 +72,13 @@ impl LongWork {
     }
 }
 
+impl Drop for Turn {
+    /// A turn ends on the thread that has done the work. Over time that is each of dozens, which then go idle.
+    fn drop(&mut self) {
+        memory::return_spare_pages();
+    }
+}
+
 impl Turn {
     /// Runs the work. The turn lasts until that ends, also if the caller has left.
     ///
