@@ -3,6 +3,7 @@
 //! [`registers`] contends for a few variables and jobs to produce histories. [`once`] registers jobs with unique names
 //! and stops some, to detect lost writes. [`services`] places, scales and stops jobs, to exercise the scheduler.
 
+pub mod chooser;
 pub mod http;
 pub mod once;
 pub mod registers;

@@ -1,10 +1,14 @@
 //! Short fault runs: real servers, faults, every promise that a minute can check, and a user's clients beside them.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Output};
 
 use require::require;
+use runtime::Mint;
 use tests::chaos::loopback::{Loopback, Options};
 use tests::chaos::{Kind, Plan, run};
+use tests::history::{Call, Outcome};
+use tests::workload::chooser::Chooser;
 
 /// One fault of each category. The `chaos` program runs all kinds.
 const KINDS: [Kind; 6] =
@@ -36,6 +40,27 @@ async fn faults_under_load_break_no_promise() {
     let found = outcome.faults_found(0.0);
     assert!(found.is_empty(), "{found:?}\n{outcome}");
     assert!(outcome.acknowledged > 0 && outcome.faults[&Kind::KillLeader].pause.is_some(), "{outcome}");
+}
+
+/// A run fails if it never checks a promise, and a short one on a busy machine gives each worker only a few turns.
+#[test]
+fn a_worker_begins_with_a_check_and_set_and_repeats_one_without_an_answer() {
+    for seed in 0..100 {
+        let (mint, mut chooser) = (Mint::seeded(seed), Chooser::new(3, 12));
+        let mut turn = |outcome: Outcome| {
+            let (key, call) = chooser.choose(&mint);
+            chooser.learn(key, &outcome);
+            (key, call)
+        };
+        for (index, outcome) in [(5, Outcome::Unknown), (8, Outcome::Refused(9))] {
+            let (read_key, read) = turn(Outcome::Read(index, None));
+            let (written_key, write) = turn(outcome);
+            assert_eq!((read, read_key), (Call::Read, written_key), "seed {seed}");
+            assert!(matches!(write, Call::Write { expected, .. } if expected == Some(index)), "{write:?}");
+        }
+        let later_keys: BTreeSet<u64> = (0..200).map(|_| turn(Outcome::Unknown).0).collect();
+        assert_eq!(later_keys.len(), 12, "seed {seed}");
+    }
 }
 
 const CLIENT: &str = include_str!("../../deploy/examples/clients/client.py");

@@ -1,53 +1,40 @@
 //! Reads and writes variables and jobs that all workers share, and records the histories.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::WorkerContext;
+use super::chooser::Chooser;
 use super::http::{Answer, Failure};
 use crate::history::{Call, Operation, Outcome};
 use crate::job::unplaceable;
 
-/// Reads per ten operations.
-const READS: u64 = 4;
-/// Check-and-sets per ten writes.
-const CONDITIONAL: u64 = 8;
-
 /// Runs the worker with this number.
 pub(super) async fn work(context: Arc<WorkerContext>, number: usize) {
-    let mut writes = 0;
-    // The last index that this worker saw for each key.
-    let mut known: BTreeMap<String, u64> = BTreeMap::new();
+    let mut chooser = Chooser::new(number, context.options.keys as u64 * 2);
     while context.turn().await {
-        let which = context.mint.below(context.options.keys as u64 * 2);
+        let (which, call) = chooser.choose(&context.mint);
         // Include the seed, because writes of an earlier run on this cluster are not in this history.
         let name = format!("shared-{}-{}", context.options.seed, which / 2);
         let key = Key { job: which % 2 == 1, name };
-        let key_text = key.to_string();
-        let expected = known.get(&key_text).copied();
-        let call = if context.mint.below(10) < READS || expected.is_none() {
-            Call::Read
-        } else {
-            writes += 1;
-            let conditional = context.mint.below(10) < CONDITIONAL;
-            Call::Write { value: format!("w{number}-{writes}"), expected: expected.filter(|_| conditional) }
-        };
         let start = context.now();
         let outcome = key.ask(&context, &call).await;
         let end = context.now();
-        match outcome {
-            Outcome::Written(index) | Outcome::Read(index, _) => known.insert(key_text.clone(), index),
-            // Forget the index until a read shows it again.
-            Outcome::Refused(_) | Outcome::Unknown | Outcome::NotDone => known.remove(&key_text),
-        };
+        chooser.learn(which, &outcome);
         if !matches!(outcome, Outcome::Unknown | Outcome::NotDone) {
             context.answered();
         }
         let client = format!("worker{number}");
-        context.record().operations.push(Operation { key: key_text, client, start, end, call, outcome });
+        context.record().operations.push(Operation {
+            key: key.to_string(),
+            client,
+            start,
+            end,
+            call,
+            outcome,
+        });
     }
 }
 
