@@ -30,8 +30,39 @@ pub struct CommandEvents {
     further_groups: usize,
 }
 
+/// The buffered commands, oldest first. The sums spare each new batch a walk over all of them.
+#[derive(Default)]
+struct Kept {
+    commands: VecDeque<Arc<CommandEvents>>,
+    events: usize,
+    further_groups: usize,
+}
+
+impl Kept {
+    fn push(&mut self, command: CommandEvents) {
+        self.events += command.events.len();
+        self.further_groups += command.further_groups;
+        self.commands.push_back(Arc::new(command));
+    }
+
+    /// Removes the oldest command, and returns its index.
+    fn evict(&mut self) -> Option<u64> {
+        let oldest = self.commands.pop_front()?;
+        self.events -= oldest.events.len();
+        self.further_groups -= oldest.further_groups;
+        Some(oldest.index)
+    }
+
+    /// Only the limit on groups also applies to the last `buffer` commands.
+    fn is_too_large(&self, buffer: usize) -> bool {
+        let count = self.commands.len();
+        self.further_groups > FURTHER_GROUPS_MAX
+            || (count > buffer && (count > KEPT_MAX || self.events > EVENTS_MAX))
+    }
+}
+
 pub struct Events {
-    kept: Mutex<VecDeque<Arc<CommandEvents>>>,
+    kept: Mutex<Kept>,
     newest: watch::Sender<u64>,
     /// Streams that wait for a lower sequence number are closed.
     first: AtomicU64,
@@ -74,20 +105,11 @@ impl Events {
             self.push(index, mine.iter().map(|(_, event)| event.clone()).collect());
         }
         let mut kept = self.kept.lock();
-        let mut events = 0;
-        let affordable = kept.iter().rev().take(KEPT_MAX).take_while(|command| {
-            events += command.events.len();
-            events <= EVENTS_MAX
-        });
-        let wanted = affordable.count().max(self.buffer);
-        let mut groups = 0;
-        let small = kept.iter().rev().take(wanted).take_while(|command| {
-            groups += command.further_groups;
-            groups <= FURTHER_GROUPS_MAX
-        });
-        let superfluous = kept.len().saturating_sub(commands.max(small.count()));
-        if let Some(evicted) = kept.drain(..superfluous).next_back() {
-            self.complete_after.store(evicted.index, Ordering::Release);
+        while kept.commands.len() > commands
+            && kept.is_too_large(self.buffer)
+            && let Some(evicted) = kept.evict()
+        {
+            self.complete_after.store(evicted, Ordering::Release);
         }
     }
 
@@ -95,7 +117,7 @@ impl Events {
         let further_groups = events.iter().map(further_groups).sum();
         let mut kept = self.kept.lock();
         let number = *self.newest.borrow() + 1;
-        kept.push_back(Arc::new(CommandEvents { number, index, events, further_groups }));
+        kept.push(CommandEvents { number, index, events, further_groups });
         drop(kept);
         self.newest.send_replace(number);
     }
@@ -103,7 +125,7 @@ impl Events {
     /// Clears the buffer and closes all streams. A snapshot changes the state without emitting any event.
     pub(crate) fn end(&self) {
         let mut kept = self.kept.lock();
-        kept.clear();
+        *kept = Kept::default();
         let number = *self.newest.borrow() + 1;
         self.first.store(number + 1, Ordering::Release);
         drop(kept);
@@ -112,7 +134,7 @@ impl Events {
 
     /// The sequence number of the first buffered command at or after `index`. 0 selects the last `buffer` commands.
     pub fn number_at(&self, index: u64) -> u64 {
-        let kept = self.kept.lock();
+        let kept = &self.kept.lock().commands;
         let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
         let mut from = kept.iter().skip(before);
         let found = from.find(|command| command.index >= index).map(|command| command.number);
@@ -133,7 +155,7 @@ impl Events {
                 return None;
             }
             {
-                let kept = self.kept.lock();
+                let kept = &self.kept.lock().commands;
                 let oldest = kept.front().map_or(number, |oldest| oldest.number);
                 let place = usize::try_from(number.checked_sub(oldest)?).ok()?;
                 if let Some(found) = kept.get(place) {

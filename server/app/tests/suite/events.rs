@@ -35,3 +35,19 @@ fn few_versions_of_an_object_with_many_groups_are_kept() {
     }
     assert_eq!(Arc::strong_count(&eval) - 1, FURTHER_GROUPS_MAX / 2_000);
 }
+
+/// The index of the oldest buffered command after `commands` batches of one command with `events_each` events.
+fn oldest_after(events: &Events, commands: u64, events_each: usize) -> Option<u64> {
+    for index in 1..=commands {
+        events.keep(&Batch { events: vec![(index, Event::Tenure(index)); events_each], ..batch(0..0) });
+    }
+    (1..=commands).find(|index| !events.has_lost(*index))
+}
+
+#[test]
+fn the_buffer_is_limited_by_commands_and_by_events_but_keeps_its_configured_size() {
+    assert_eq!(oldest_after(&Events::new(10), 3_000, 1), Some(3_001 - 1_024));
+    assert_eq!(oldest_after(&Events::new(2_000), 3_000, 1), Some(3_001 - 2_000));
+    assert_eq!(oldest_after(&Events::new(10), 100, 1_024), Some(101 - 32));
+    assert_eq!(oldest_after(&Events::new(50), 100, 1_024), Some(101 - 50));
+}
