@@ -71,9 +71,9 @@ pub(crate) async fn run(plan: &Plan, report: &mut Report) -> anyhow::Result<()> 
             }
         }
     }
-    let (figures, other) = (Figure::medians(&drover, &nomad), Figure::medians(&other, &[]));
-    let dearer = dearer(&figures, &other, plan.at_most.unwrap_or(f64::INFINITY));
-    report.add(figures.into_iter().map(|figure| match figure.ratio_to(&other) {
+    let figures = Figure::medians(&drover, &nomad);
+    let dearer = dearer(&drover, &other, plan.at_most.unwrap_or(f64::INFINITY));
+    report.add(figures.into_iter().map(|figure| match figure.ratio_between(&drover, &other) {
         Some(ratio) => figure.beside(format!("{ratio:.2} x that of the other build")),
         None => figure,
     }));
@@ -82,9 +82,11 @@ pub(crate) async fn run(plan: &Plan, report: &mut Report) -> anyhow::Result<()> 
 }
 
 /// The names of the CPU times that are more than `factor` times those of the other build.
-fn dearer(figures: &[Figure], other: &[Figure], factor: f64) -> Vec<String> {
+fn dearer(turns: &[Figure], other_turns: &[Figure], factor: f64) -> Vec<String> {
+    let figures = Figure::medians(turns, &[]);
     let times = figures.iter().filter(|figure| figure.what().ends_with(burst::CPU_TIME));
-    let dearer = times.filter(|figure| figure.ratio_to(other).is_some_and(|ratio| ratio > factor));
+    let dearer =
+        times.filter(|time| time.ratio_between(turns, other_turns).is_some_and(|ratio| ratio > factor));
     dearer.map(|figure| figure.what().to_owned()).collect()
 }
 
@@ -100,5 +102,16 @@ mod tests {
         };
         let found = dearer(&figures([109.0, 111.0, 900.0]), &figures([100.0; 3]), 1.1);
         assert_eq!(found, [format!("b: {}", burst::CPU_TIME)]);
+    }
+
+    #[test]
+    fn a_change_of_the_machines_speed_neither_fakes_nor_hides_a_rise() {
+        let turns = |values: [f64; 3]| values.map(|value| Figure::cost(burst::CPU_TIME, value, "µs"));
+        // The machine slows down within the second turn.
+        assert!(dearer(&turns([100.0, 200.0, 200.0]), &turns([100.0, 100.0, 200.0]), 1.2).is_empty());
+        assert_eq!(
+            dearer(&turns([130.0, 130.0, 260.0]), &turns([100.0, 200.0, 200.0]), 1.2),
+            [burst::CPU_TIME]
+        );
     }
 }

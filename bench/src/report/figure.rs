@@ -5,6 +5,8 @@ use std::fmt;
 
 use serde_json::{Value, json};
 
+use crate::statistics;
+
 /// One line of the table.
 #[derive(Debug, Clone)]
 pub(crate) struct Figure {
@@ -46,9 +48,13 @@ impl Figure {
         names.filter_map(compared).collect()
     }
 
-    /// How many times as much this is as the figure of the same name among `others`.
-    pub(crate) fn ratio_to(&self, others: &[Figure]) -> Option<f64> {
-        others.iter().find(|other| other.what == self.what).map(|other| self.value / other.value)
+    /// The median of this figure's ratios between two programs, turn by turn. A machine's speed drifts, and only the
+    /// two values of one turn were measured at the same speed. `None` if the programs have no turn in common.
+    pub(crate) fn ratio_between(&self, turns: &[Figure], other_turns: &[Figure]) -> Option<f64> {
+        let is_same = |figure: &&Figure| figure.what == self.what;
+        let pairs = turns.iter().filter(is_same).zip(other_turns.iter().filter(is_same));
+        let ratios: Vec<f64> = pairs.map(|(own, other)| own.value / other.value).collect();
+        (!ratios.is_empty()).then(|| statistics::median(ratios))
     }
 
     pub(crate) fn what(&self) -> &str {
