@@ -35,7 +35,7 @@ POLICY = 'namespace "default" { variables { path "nomad/jobs/shop" { capabilitie
 FOR_EXEC = {
     '"docker"': '"exec"',
     'image = "postgres:17"': 'command = "docker-entrypoint.sh"',
-    'image = "prom/prometheus:v3.5.5"': 'command = "prometheus"',
+    'image = "prom/prometheus:v3.13.7"': 'command = "prometheus"',
     "image   = var.image": "",
     'ports = ["http"]': "",
     **{f'image   = "{image}"': "" for image in IMAGES},

@@ -78,7 +78,7 @@ def load_prometheus(machines: Sequence[Machine], scratch: Path) -> None:
     root = archive(scratch / "image.tar", {"/bin/prometheus": "prometheus"})
     changes = ['--change=ENTRYPOINT ["/bin/prometheus"]', "--change=USER nobody"]
     for machine in machines:
-        machine.run("docker", "import", *changes, root, "prom/prometheus:v3.5.5")
+        machine.run("docker", "import", *changes, root, "prom/prometheus:v3.13.7")
     root.unlink()
 
 

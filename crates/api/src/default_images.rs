@@ -1,14 +1,19 @@
-//! Every image that Drover names by itself. Each release reviews them against their makers' security advisories.
+//! Every public image that Drover or its examples name. Each release reviews them against their makers' security
+//! advisories, and against those of the Go release that has built them.
 //!
-//! Last review: 2027-01-03. The pause image is missing here because each node builds it.
+//! Last review: 2027-01-09. The newest releases then were Traefik 3.7.23 and, in its supported line, Prometheus 3.13.7.
+//! The pause image is missing here because each node builds it.
 
 use gotext::version::{Flavour, Version};
 
-/// The ingress's proxy. Before 3.7.9, a visitor could make another visitor get the wrong response (CVE-2026-71324), and
-/// 3.7.13 fixes CVE-2026-88008.
-pub const TRAEFIK: &str = "traefik:v3.7.13";
+/// The ingress's proxy. In 3.7.13, any visitor could crash the HTTP/2 server of its Go (CVE-2026-97032), or fill its memory
+/// (CVE-2026-78659).
+pub const TRAEFIK: &str = "traefik:v3.7.23";
 /// The task of the example that `job init` writes.
 pub const EXAMPLE: &str = "busybox:1";
+/// The other images of the manual and of `deploy`.
+pub const OF_THE_MANUAL: [&str; 4] =
+    ["nginx:stable", "postgres:17", "prom/prometheus:v3.13.7", "redis:8-alpine"];
 
 /// True if the tag of `image` is an earlier version than that of `default`, whichever registry has the image.
 ///

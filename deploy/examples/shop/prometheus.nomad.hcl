@@ -26,7 +26,7 @@ job "prometheus" {
     task "prometheus" {
       driver = "docker"
       config {
-        image = "prom/prometheus:v3.5.5"
+        image = "prom/prometheus:v3.13.7"
         ports = ["http"]
         args  = ["--config.file=/local/prometheus.yml", "--storage.tsdb.path=/alloc/data", "--storage.tsdb.retention.size=1GB"]
       }

@@ -161,7 +161,7 @@ fn an_ingress_that_is_older_than_the_default_gets_a_warning_that_names_the_comma
     for current in ["", "-driver=exec", "-traefik=traefik:v3.7", "-traefik=mirror.test:5000/traefik:3.10.0"] {
         assert_eq!(warning_with(current, "no such option"), None, "{current}");
     }
-    for image in ["traefik:v3.7.1", "traefik:v3.6", "mirror.test:5000/traefik:3.7.12@sha256:ab"] {
+    for image in ["traefik:v3.7.13", "traefik:v3.6", "mirror.test:5000/traefik:3.7.12@sha256:ab"] {
         let warning = warning_with(&format!("-traefik={image}"), "no such option").expect(image);
         assert!(warning.contains(image) && warning.contains("`drover setup ingress`"), "{warning}");
     }
