@@ -10,8 +10,8 @@ the_site_runs() {
     local image
     image=$(PYTHONPATH=$CHECKOUT/tests python3 -B -c 'from rig.images import *
 print(*INGRESS, end="")
-archive(Path("traefik.tar"), {"/traefik": "traefik"})') || return
-    docker import --change 'ENTRYPOINT ["/traefik"]' traefik.tar "$image" || return
+archive(Path("traefik.tar"), {"/usr/local/bin/traefik": "traefik"})') || return
+    docker import --change 'ENTRYPOINT ["/entrypoint.sh"]' traefik.tar "$image" || return
     echo 'client { network_interface = "docker0" }' >agent.hcl
     drover agent -dev -config agent.hcl >agent.log 2>&1 &
     agent=$!

@@ -19,6 +19,18 @@ DEFAULTS_FILE = Path(__file__).resolve().parents[2] / "crates/api/src/default_im
 DEFAULTS = dict(re.findall(r'pub const (\w+): &str = "(.+)";', DEFAULTS_FILE.read_text()))
 # The default of `drover setup ingress`, with the place of its binary in the official image.
 INGRESS = {DEFAULTS["TRAEFIK"]: "/usr/local/bin/traefik"}
+TRAEFIK_ENTRYPOINT = "/entrypoint.sh"
+# The Traefik that the tests can install may be older than the pinned one. It then lacks one option of the ingress.
+AS_THE_PINNED_TRAEFIK = rb"""#!/bin/sh
+traefik --help | grep -qi aliasheadersstrategy || for flag; do
+    shift
+    case $flag in
+        --entrypoints.*.http.aliasheadersstrategy=delete | --entrypoints.*.http.aliasheadersstrategy=keep) ;;
+        *) set -- "$@" "$flag" ;;
+    esac
+done
+exec traefik "$@"
+"""
 ACCOUNTS = {
     "etc/passwd": b"root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
     "etc/group": b"root:x:0:\nnobody:x:65534:\n",
@@ -57,6 +69,7 @@ def archive(path: Path, binaries: Mapping[str, str], accounts: Mapping[str, byte
             add(f"bin/{applet}", tarfile.SYMTYPE, 0o777, link="busybox")
         for name, text in accounts.items():
             add(name, tarfile.REGTYPE, 0o644, text)
+        add(TRAEFIK_ENTRYPOINT[1:], tarfile.REGTYPE, 0o755, AS_THE_PINNED_TRAEFIK)
     return path
 
 
@@ -70,7 +83,7 @@ def load_ingress(machines: Sequence[Machine], scratch: Path, images: Mapping[str
     for name, inside in images.items():
         root = archive(scratch / "image.tar", {inside: Path(inside).name})
         for machine in machines:
-            load(machine, root, name, inside)
+            load(machine, root, name, TRAEFIK_ENTRYPOINT if inside.endswith("/traefik") else inside)
         root.unlink()
 
 

@@ -24,6 +24,11 @@ pub fn is_older(image: &str, default: &str) -> bool {
     })
 }
 
+/// True if the tag of `image` names one exact release, and that is no earlier than the one of `other`.
+pub fn is_at_least(image: &str, other: &str) -> bool {
+    version(image).is_some_and(|own| own.written >= 3) && !is_older(image, other)
+}
+
 fn version(image: &str) -> Option<Version> {
     let name = image.split('@').next()?.rsplit('/').next()?;
     Version::parse(name.split_once(':')?.1, Flavour::Loose).ok()

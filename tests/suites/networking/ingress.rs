@@ -171,6 +171,42 @@ fn an_ingress_that_is_older_than_the_default_gets_a_warning_that_names_the_comma
     assert_eq!(outdated(&agent), None);
 }
 
+#[test]
+fn the_proxy_deletes_aliases_of_headers_where_its_traefik_can() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let config_with = |flags: &str| {
+        let script = run(&agent, &format!("setup ingress -email a@b.test -allow a -print {flags}")).ok();
+        let (_, rest) = script.split_once("ingress-proxy.nomad.hcl <<'FILE'\n").unwrap();
+        agent.file("job.hcl", rest.split_once("\nFILE\n").unwrap().0);
+        let job: Value = serde_json::from_str(&run(&agent, "job run -output job.hcl").ok()).unwrap();
+        job["Job"]["TaskGroups"][0]["Tasks"][0]["Config"].clone()
+    };
+    let deletes = "--entrypoints.https.http.aliasheadersstrategy=delete";
+    for (flags, expected) in [
+        ("", true),
+        ("-traefik=mirror.test/traefik:3.7.12", true),
+        ("-keep-header-aliases", false),
+        ("-traefik=traefik:v3.7.11", false),
+        ("-traefik=traefik:v3.7", false),
+    ] {
+        assert_eq!(config_with(flags)["args"].to_string().contains(deletes), expected, "{flags}");
+    }
+    // With exec, the task asks the binary. These two print their help, and otherwise their flags.
+    let binary = agent.dir.path().join("traefik");
+    let config = config_with(&format!("-driver=exec -traefik={}", binary.display()));
+    let args: Vec<String> = serde_json::from_value(config["args"].clone()).unwrap();
+    for (help, expected) in [("--entrypoints.<name>.http.aliasheadersstrategy", true), ("--log.level", false)]
+    {
+        let script = format!("#!/bin/sh\nif [ \"$1\" = --help ]; then echo '{help}'; else echo \"$@\"; fi\n");
+        let install = ["-c", r#"printf %s "$1" >"$0" && chmod +x "$0""#, binary.to_str().unwrap(), &script];
+        assert!(std::process::Command::new("sh").args(install).status().unwrap().success());
+        let output =
+            std::process::Command::new(config["command"].as_str().unwrap()).args(&args).output().unwrap();
+        let flags = String::from_utf8(output.stdout).unwrap();
+        assert!(flags.starts_with("--global.") && flags.contains(deletes) == expected, "{flags}");
+    }
+}
+
 fn outdated(agent: &Agent) -> Option<String> {
     let list = agent.get("/v1/operator/attention?namespace=*");
     let warning = list["Warnings"].as_array()?.iter().find(|warning| warning["Kind"] == "outdated")?;

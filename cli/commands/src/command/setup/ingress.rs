@@ -50,6 +50,8 @@ flags! {
         no_ipv6: bool,
         /// The addresses of a CDN or load balancer whose X-Forwarded headers are passed on. May be repeated
         trusted_proxy: Vec<String> = value("cidr"),
+        /// Pass on headers whose names have an underscore or a dot, which PHP and CGI take for those with a dash
+        keep_header_aliases: bool,
         /// Store the allow list although it takes a host away from a running service
         force: bool,
         /// Return without waiting for the proxies to run
@@ -89,6 +91,12 @@ async fn run(args: &SetupIngress, console: Console) -> Result<u8, Failure> {
             "Warning: Drover cannot tell the version of the nodes' Traefik. Releases before {} have known security holes.",
             default_images::TRAEFIK
         ));
+    }
+    if settings.driver == "docker" && !settings.image_knows_header_aliases() && !settings.keeps_header_aliases
+    {
+        console.error(
+            "Warning: The tag of -traefik names no release from 3.7.12 on, so a visitor can forge X-Forwarded-For for PHP and CGI.",
+        );
     }
     let path = format!("/v1/namespace/{NAMESPACE}");
     if read(&client, &path).await?.is_null() {

@@ -31,9 +31,14 @@ pub(super) fn script(settings: &Settings) -> String {
 pub(super) fn job(settings: &Settings) -> String {
     // Docker publishes one port on both addresses, but Traefik itself needs an entry point for each.
     let listens_twice = settings.listens_on_ipv6 && settings.driver == "exec";
+    let aliases = if settings.keeps_header_aliases { "keep" } else { "delete" };
+    let entry_points = if listens_twice { &["https", "https6"][..] } else { &["https"] };
+    let alias_flags =
+        entry_points.iter().map(|name| format!("--entrypoints.{name}.http.aliasheadersstrategy={aliases}"));
     let holds = |case: &str| match case {
         "ipv6" => settings.listens_on_ipv6,
         "exec-ipv6" => listens_twice,
+        "aliases" => settings.image_knows_header_aliases(),
         "access-log" => settings.has_access_log,
         "trusted" => !settings.stored.trusted_proxies.is_empty(),
         driver => driver == settings.driver,
@@ -46,6 +51,7 @@ pub(super) fn job(settings: &Settings) -> String {
     let values = json!({
         "at": "@", "driver": settings.driver, "traefik": settings.traefik, "node_pool": settings.node_pool,
         "host_network": settings.host_network, "trusted": settings.stored.trusted_proxies.join(","),
+        "aliases": aliases, "alias_flags": Vec::from_iter(alias_flags).join(" "),
         "plain": if listens_twice { "http, http6" } else { "http" },
         "memory": settings.memory_mb.to_string(), "soft_memory": (settings.memory_mb * 3 / 4).to_string(),
     });

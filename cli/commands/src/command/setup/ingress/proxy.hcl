@@ -68,10 +68,14 @@ job "ingress-proxy" {
       config {
         image    = "@traefik@" # if docker
         ports    = ["http", "https"] # if docker
-        command  = "@traefik@" # if exec
+        command  = "/bin/sh" # if exec
         cap_drop = ["all"]
         cap_add  = ["net_bind_service"] # if exec
         args = [
+          # A Traefik before 3.7.12 would refuse these flags, and only the node knows which one it has. # if exec
+          "-c", # if exec
+          "\"$0\" --help | grep -qi aliasheadersstrategy && set -- \"$@at@\" @alias_flags@; exec \"$0\" \"$@at@\"", # if exec
+          "@traefik@", # if exec
           "--global.checknewversion=false",
           "--global.sendanonymoususage=false",
           "--entrypoints.http.address=:8080", # if docker
@@ -87,6 +91,8 @@ job "ingress-proxy" {
           "--entrypoints.https.http.maxheaderbytes=65536",
           "--entrypoints.http.http2.maxconcurrentstreams=100",
           "--entrypoints.https.http2.maxconcurrentstreams=100",
+          # PHP and CGI take a visitor's X_Forwarded_For or X.Forwarded.For for the proxy's own header. # if aliases
+          "--entrypoints.https.http.aliasheadersstrategy=@aliases@", # if aliases
           # Traefik's default would end an upload after a minute.
           "--entrypoints.https.transport.respondingtimeouts.readtimeout=30m",
           "--entrypoints.http6.address=${HTTP_IPV6}", # if exec-ipv6

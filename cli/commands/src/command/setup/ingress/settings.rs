@@ -28,6 +28,7 @@ pub(super) struct Settings {
     pub(super) listens_on_ipv6: bool,
     pub(super) memory_mb: u64,
     pub(super) has_access_log: bool,
+    pub(super) keeps_header_aliases: bool,
 }
 
 impl Settings {
@@ -61,8 +62,14 @@ impl Settings {
             host_network,
             memory_mb: args.memory.as_deref().map_or(DEFAULT_MEMORY_MB, |text| text.parse().unwrap_or(0)),
             has_access_log: args.access_log,
+            keeps_header_aliases: args.keep_header_aliases,
         };
         settings.check().map(|()| settings)
+    }
+
+    /// An earlier Traefik does not start with the option, so the image's tag must show that it is new enough.
+    pub(super) fn image_knows_header_aliases(&self) -> bool {
+        self.driver == "docker" && default_images::is_at_least(&self.traefik, "traefik:v3.7.12")
     }
 
     fn check(&self) -> Result<(), IngressError> {
