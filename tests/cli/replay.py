@@ -5,6 +5,7 @@ how they wait. No step is repeated and no case sleeps: each step waits for the c
 """
 
 import functools
+import json
 import shutil
 import sys
 import time
@@ -82,6 +83,15 @@ def case(name, needs="server"):
     return register
 
 
+def compare_step(recorded, *others):
+    """Nomad's `var put` prints the secrets that it has stored. Drover's prints the other fields, unless `-out` asks."""
+    variable = record.as_json(recorded["stdout"])
+    if recorded["argv"][:2] == ["var", "put"] and "-out" not in recorded["argv"] and variable:
+        recorded = recorded | {"stdout": json.dumps(variable | {"Items": {}}, indent=2)}
+    return recorded_compare_step(recorded, *others)
+
+
+recorded_compare_step, record.cmp_step = record.cmp_step, compare_step
 # The comparison cleans each line several times.
 recorded_clean = functools.cache(record.clean)
 record.clean = lambda line, names: recorded_clean(line, tuple(names))

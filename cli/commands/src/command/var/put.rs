@@ -44,6 +44,7 @@ pub(super) fn command() -> Command {
                                 [options] <path to store variable> [<variable spec file reference>] \
                                 [<key>=<value>]...",
         )
+        .note("The command prints the variable's items only if you give -out.")
         .example("nomad/jobs/web user=shop password=swordfish")
         .arity(Arity::at_least(1, "Not enough arguments (expected >1, got 0)"))
 }
@@ -87,7 +88,14 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     if !warnings.is_empty() {
         console.error(warnings);
     }
-    let written: VariableDecrypted = decode(ERROR_PREFIX, &written)?;
+    let mut written: VariableDecrypted = decode(ERROR_PREFIX, &written)?;
+    // The output lands in a pipeline's log or a terminal's history, and -merge would also show the stored values.
+    let form = if args.out.out.as_deref().is_none_or(str::is_empty) {
+        written.items = None;
+        if console.terminal() { out::Form::None } else { form }
+    } else {
+        form
+    };
     // Without -merge, scripts get Nomad's word for every write.
     let verb = if args.merge && variable.modify_index > 0 { "Updated" } else { "Created" };
     let done = format!("{verb} variable {path:?} with modify index {}", written.modify_index);
