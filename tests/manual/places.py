@@ -22,6 +22,12 @@ ROOT = Path(__file__).resolve().parents[2]
 PORTS = {"HTTP1": 14646, "HTTP2": 24646, "HTTP3": 34646, "HTTP4": 15646, "RPC1": 14647, "RPC2": 24647}
 # The words in whose place a reader pastes what `cluster init` has printed. machines.bash sets variables of these names.
 PASTED = re.compile(r"\b(?:FIRST_TOKEN|SECOND_TOKEN|CA_PIN|MANAGEMENT_TOKEN|BACKUP_KEY)\b")
+ASKS_FOR_TOKEN = re.compile(r"^drover context add -ca-pin CA_PIN production \S+$", re.MULTILINE)
+
+
+def as_pasted(text: str) -> str:
+    """Fills in what `cluster init` has printed. The shell has no terminal, at which a reader pastes the token."""
+    return PASTED.sub(r'"$\g<0>"', ASKS_FOR_TOKEN.sub(r"\g<0> MANAGEMENT_TOKEN", text))
 # The machines as the pages describe them.
 ONE_PRIVATE_ADDRESS = Shape("nat")
 SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 10 --min-rate 0"
@@ -125,7 +131,7 @@ def machines(page: str, options: Namespace, scratch: Path, shape: Shape | None =
                 status, printed = place[0].paste("\n".join(begin), 600)
                 if status:
                     raise OSError(f"cannot make the machines: {printed}")
-            yield place and (place[0], lambda text: shape.adapt(PASTED.sub(r'"$\g<0>"', text)))
+            yield place and (place[0], lambda text: shape.adapt(as_pasted(text)))
     finally:
         remove_cgroups(f"{scratch.name}-m*")
 

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 from page import blocks
-from places import PASTED, ROOT
+from places import ROOT, as_pasted
 from rig.fleet import Fleet
 from rig.host import DATA, STAND_INS
 from rig.images import BINARIES, load_ingress
@@ -56,7 +56,7 @@ class Site:
         """What a reader types for a block. One with a single machine leaves the joins out."""
         if len(self.machines) == 1:
             text = re.sub(r".*drover cluster join.*\n", "", text)
-        return self.shape.adapt(PASTED.sub(r'"$\g<0>"', text))
+        return self.shape.adapt(as_pasted(text))
 
     def follow(self, section: str) -> None:
         assert self.left[0].section == section, self.left[0].section

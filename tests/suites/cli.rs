@@ -13,3 +13,4 @@ mod monitors;
 mod operators;
 mod recorded;
 mod scripts;
+mod secrets;

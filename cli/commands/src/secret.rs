@@ -2,8 +2,9 @@
 //!
 //! No error quotes the input or the file's name, which may be a misplaced token.
 
+use crate::session::terminal::Raw;
 use gotext::text_file::{ReadError, TextFile};
-use std::io::{self, Read};
+use std::io::{self, IsTerminal, Read};
 use thiserror::Error;
 
 const BYTES_MAX: u64 = 64 * 1024;
@@ -30,6 +31,15 @@ pub fn words(argument: Option<&str>, file: Option<&str>) -> Result<Vec<String>, 
         (Some(text), _) => read(&mut text.as_bytes()),
         (_, Some(path)) => read(&mut std::fs::File::open(path).map_err(ReadError::Io)?),
     }
+}
+
+/// Asks for a token at the terminal, which does not show it. So it is in no shell's history. `None` without a terminal.
+pub(crate) fn ask(question: &str) -> Result<Option<Vec<String>>, SecretError> {
+    let Some(_hidden) = io::stderr().is_terminal().then(Raw::without_echo).flatten() else { return Ok(None) };
+    eprint!("{question}");
+    let mut line = String::new();
+    io::stdin().read_line(&mut line).map_err(ReadError::Io)?;
+    if line.trim().is_empty() { Ok(None) } else { read(&mut line.as_bytes()).map(Some) }
 }
 
 fn read(from: &mut dyn Read) -> Result<Vec<String>, SecretError> {

@@ -73,6 +73,13 @@ impl Draft {
         }
     }
 
+    /// True if the cluster has ACLs.
+    pub(crate) async fn needs_token(&self) -> Result<bool, ContextError> {
+        let (connection, _file) = self.connection()?;
+        let asked = ApiClient::new(connection)?.get::<IgnoredAny>("/v1/acl/tokens", &[]).await;
+        Ok(matches!(asked, Err(HttpError::Status { code: 403, .. })))
+    }
+
     /// Sends the token, if there is one, to a verified server.
     pub(crate) async fn check_token(&self) -> Result<(), ContextError> {
         let (connection, _file) = self.connection()?;

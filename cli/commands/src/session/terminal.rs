@@ -1,6 +1,6 @@
 //! Mode and size of the local terminal.
 
-use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
+use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
 use std::io::{IsTerminal, stdin, stdout};
 
 /// Lines and columns to assume if the size is unknown.
@@ -15,10 +15,21 @@ pub struct Raw {
 impl Raw {
     /// Enters raw mode. `None` if standard input is not a terminal.
     pub fn enter() -> Option<Raw> {
+        Raw::with(Termios::make_raw)
+    }
+
+    /// Only hides what is typed, up to the line's end.
+    pub fn without_echo() -> Option<Raw> {
+        Raw::with(|mode| {
+            mode.local_modes = mode.local_modes.difference(LocalModes::ECHO) | LocalModes::ECHONL
+        })
+    }
+
+    fn with(change: impl FnOnce(&mut Termios)) -> Option<Raw> {
         let before = tcgetattr(stdin()).ok()?;
-        let mut raw = before.clone();
-        raw.make_raw();
-        tcsetattr(stdin(), OptionalActions::Now, &raw).ok()?;
+        let mut changed = before.clone();
+        change(&mut changed);
+        tcsetattr(stdin(), OptionalActions::Now, &changed).ok()?;
         Some(Raw { before })
     }
 }

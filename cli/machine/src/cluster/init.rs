@@ -131,7 +131,8 @@ Run one of these as root on each of two more machines, within an hour:
 
 {joins}
 
-Run this on your workstation. Its last word is the management token:
+Run this on your workstation. Its last word is the management token. Leave that out and paste it
+when the command asks, so that it stays out of your shell's history:
 
   drover context add -ca-pin {ca_pin} {name} {http} {management_token}
 

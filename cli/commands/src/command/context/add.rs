@@ -35,6 +35,7 @@ pub(super) fn command() -> Command {
     Command::new("add", "Save a connection and make it the current one", run)
         .usage("[options] <name> <address> [<token>]")
         .note("The address is a server's host, host:port or URL, or a list of them with commas.")
+        .note("Without a token, the command asks for one at a terminal, so that it stays out of your shell's history.")
         .note("The token \"-\" is read from standard input. It is sent only after the server has been verified.")
         .example("-ca-cert ca.pem -token-file my.token production 10.0.0.1")
         .arity(Arity::between(2, 3, "This command takes two or three arguments: <name> <address> [<token>]"))
@@ -47,15 +48,17 @@ async fn run(args: &ContextAdd, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!("The name comes before the address. Write: {address} {name}")));
     }
     let context = given(args)?;
-    let loses_token = match store.read(name) {
-        Err(ContextError::Unknown(_)) => false,
-        Err(ContextError::Damaged(_)) if args.force => true,
-        former => ![context.token.as_str(), ""].contains(&former?.token.as_str()),
+    let former_token = match store.read(name) {
+        Err(ContextError::Unknown(_)) => Some(String::new()),
+        Err(ContextError::Damaged(_)) if args.force => None,
+        former => Some(former?.token),
     };
-    if loses_token && !args.force {
+    let loses = |token: &str| former_token.as_deref().is_none_or(|former| ![token, ""].contains(&former));
+    if loses(&context.token) && !args.force {
         return Err(ContextError::Exists(name.clone()).into());
     }
     let Draft { context, ca_pem } = verified(args, context).await?;
+    let loses_token = loses(&context.token);
     if loses_token {
         // An interruption must not leave the former token with the new CA.
         store.remove(name)?;
@@ -68,17 +71,18 @@ async fn run(args: &ContextAdd, console: Console) -> Result<u8, Failure> {
 }
 
 fn given(args: &ContextAdd) -> Result<Context, ContextError> {
-    let words = secret::words(args.token.as_deref(), args.token_file.as_deref())?;
-    if words.len() > 1 {
-        return Err(SecretError::Several.into());
-    }
+    let token = only_word(secret::words(args.token.as_deref(), args.token_file.as_deref())?)?;
     Ok(Context {
         addresses: urls(&args.address)?,
         client_cert: absolute(args.client_cert.as_deref())?,
         client_key: absolute(args.client_key.as_deref())?,
-        token: words.concat(),
+        token,
         ..Context::default()
     })
+}
+
+fn only_word(words: Vec<String>) -> Result<String, SecretError> {
+    if words.len() > 1 { Err(SecretError::Several) } else { Ok(words.concat()) }
 }
 
 fn absolute(path: Option<&Path>) -> Result<String, ContextError> {
@@ -101,6 +105,10 @@ async fn verified(args: &ContextAdd, context: Context) -> Result<Draft, ContextE
         draft.context.server_name.clone_from(name);
     }
     draft.learn().await?;
+    if draft.context.token.is_empty() && draft.needs_token().await? {
+        let typed = secret::ask("ACL token (hidden; press Enter for none): ")?;
+        draft.context.token = only_word(typed.unwrap_or_default())?;
+    }
     draft.check_token().await?;
     Ok(draft)
 }
