@@ -16,6 +16,8 @@ pub enum AgentError {
     Invalid(#[from] config::ValidateError),
     #[error("{0}")]
     Address(#[from] config::EndpointError),
+    #[error("{0}")]
+    TrustedUser(#[from] config::NoSuchUser),
     #[error("Error loading TLS configuration: {0}")]
     Tls(#[from] transport::TlsError),
     #[error("Error loading TLS configuration: {0}")]

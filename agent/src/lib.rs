@@ -37,6 +37,7 @@ mod warnings;
 
 pub use client::{client_errors, network_options};
 pub use error::AgentError;
+pub use listeners::refused_servers;
 pub use membership::is_only_server;
 pub use settings::Flags;
 
@@ -184,7 +185,7 @@ impl Running {
         let front = tokio_util::task::TaskTracker::new();
         // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
         let components = CancellationToken::new();
-        let http = listeners::http(config, &data_dir, &transport, reloads)?;
+        let http = listeners::http(config, &data_dir, &transport, &local, reloads)?;
         let (server, client_only_listeners) = if config.server.enabled {
             let mut options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
             options.consul_search.beside.clone_from(&beside);

@@ -18,6 +18,7 @@ pub(super) fn http(
     config: &Config,
     data_dir: &DataDir,
     transport: &Transport,
+    local: &Arc<Local>,
     reloads: tokio::sync::mpsc::Sender<ReloadRequest>,
 ) -> Result<HttpOptions, AgentError> {
     let root = match config.data_dir.as_str() {
@@ -26,14 +27,32 @@ pub(super) fn http(
         set => set.into(),
     };
     let audit = config.audit.enabled.then(|| AuditLog::open(&config.audit, &root).map(Arc::new));
+    // A client agent passes requests on, so its own `acl` block guards nothing if its servers have none.
+    let (of_server, local) = (config.server.enabled.then_some(config.acl.enabled), Arc::clone(local));
     Ok(HttpOptions {
         transport: transport.clone(),
+        callers: Arc::new(config.callers()?),
+        has_acls: Some(Arc::new(move || of_server.unwrap_or_else(|| local.servers_have_acls()))),
         limits: config.limits.clone(),
         throttle: Arc::default(),
         audit: audit.transpose().map_err(AgentError::Audit)?,
         debug: config.enable_debug,
         reloads: Some(reloads),
     })
+}
+
+/// Why a server with this configuration would not start beside the servers that it names.
+pub async fn refused_servers(config: &Config) -> Option<String> {
+    let is_direct = config.rpc_listen().ok().is_none_or(|address| !address.ip().is_loopback());
+    if !config.server.enabled || config.tls.rpc || !is_direct {
+        return None;
+    }
+    let (callers, peers) =
+        (config.callers_of_other_machines(), server::rpc::plain::seeds(&config.server.join().addresses()));
+    server::rpc::plain::check_peers(&callers, config.acl.open_rpc_port(), peers)
+        .await
+        .err()
+        .map(|error| error.to_string())
 }
 
 pub(super) fn rpc(config: &Config) -> ConnectionLimits {

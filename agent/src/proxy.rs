@@ -51,6 +51,11 @@ impl Local {
         let _already_there = self.agent.set(agent);
     }
 
+    /// False also until a server has said so.
+    pub(super) fn servers_have_acls(&self) -> bool {
+        self.agent.get().is_some_and(|agent| agent.acls_enabled() == Some(true))
+    }
+
     async fn answer(&self, method: &str, target: &str, body: &[u8]) -> Proxied {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         match path {

@@ -34,8 +34,8 @@ pub fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsEr
             "this machine's cert.pem or ca.pem had been changed, so the agent has written it again",
         ),
         (
-            config.acl.enabled && !tls.rpc,
-            "ACLs are on, but RPC has no mutual TLS: any program that reaches a server's RPC port can act as a server \
+            config.acl.enabled && !tls.rpc && !config.trusted_networks.is_empty(),
+            "ACLs are on, but RPC has no mutual TLS: any program in trusted_networks can act as a server \
              and read all secrets; set tls.rpc and tls.verify_server_hostname",
         ),
         (

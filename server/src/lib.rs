@@ -72,6 +72,21 @@ impl Server {
     ) -> Result<Server, StartError> {
         let background = Background::start().map_err(StartError::Threads)?;
         let raft = raft::start(options.raft.clone()).await.map_err(StartError::Raft)?;
+        // The peers of a port on loopback come through a relay, whatever their addresses are.
+        let is_direct = |rpc: &TcpListener| rpc.local_addr().is_ok_and(|address| !address.ip().is_loopback());
+        // This comes before the feature level can rise, so the previous release still opens the data.
+        if !options.raft.transport.has_tls(transport::Port::Rpc)
+            && listeners.rpc.first().is_some_and(is_direct)
+        {
+            let peers =
+                [rpc::plain::stored_peers(&raft).await, rpc::plain::seeds(&options.raft.retry_join)].concat();
+            let checked =
+                rpc::plain::check_peers(&http_options.callers, options.acl.open_rpc_port(), peers).await;
+            if let Err(refused) = checked {
+                raft.shutdown().await;
+                return Err(StartError::RefusedPeers(refused));
+            }
+        }
         let app = App::new(options, raft);
         app::machines::install_roster(&app);
         let tasks = TaskTracker::new();

@@ -13,6 +13,9 @@ pub type ReloadRequest = oneshot::Sender<Result<(), String>>;
 #[derive(Clone, Default)]
 pub struct HttpOptions {
     pub transport: transport::Transport,
+    pub callers: Arc<config::Callers>,
+    /// Whether the servers check tokens, as far as this agent knows now. `None` if they do not.
+    pub has_acls: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
     pub limits: config::Limits,
     pub throttle: Arc<crate::Throttle>,
     pub audit: Option<Arc<crate::AuditLog>>,
@@ -41,4 +44,6 @@ pub enum StartError {
     Threads(std::io::Error),
     #[error("{0}")]
     Raft(raft::StartError),
+    #[error("{0}")]
+    RefusedPeers(crate::rpc::plain::RefusedPeers),
 }

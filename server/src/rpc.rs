@@ -4,6 +4,7 @@ pub mod agent;
 mod enroll;
 mod federation;
 mod peer;
+pub mod plain;
 mod template_data;
 
 use std::sync::Arc;
@@ -27,7 +28,8 @@ use crate::http::HttpApp;
 /// Serves gRPC and peer connections on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
-    let acceptor = Acceptor::new(app.options.raft.transport.clone(), Port::Rpc, app.options.rpc_connections);
+    let acceptor = Acceptor::new(app.options.raft.transport.clone(), Port::Rpc, app.options.rpc_connections)
+        .guarding_plain_rpc(plain::guard(app.http_options.callers.clone(), app.options.acl.open_rpc_port()));
     let incoming = peer_connection::incoming(listener, acceptor, handler(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
     let agents = NodeAgentServer::new(agent::AgentService::new(app.shared(), cancel.clone()));

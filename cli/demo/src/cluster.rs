@@ -164,6 +164,7 @@ fn config(name: &str, home: &Path, ports: &Ports, role: Value) -> Value {
         "name": name,
         "data_dir": home.join("data"),
         "bind_addr": "127.0.0.1",
+        "trusted_users": ["root"],
         "log_level": "INFO",
         "discovery": { "find_consul": false },
         "ports": { "http": ports.http, "rpc": ports.rpc, "serf": ports.serf },

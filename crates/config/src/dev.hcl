@@ -3,6 +3,9 @@ bind_addr    = "127.0.0.1"
 log_level    = "DEBUG"
 enable_debug = true
 
+# Without ACLs, any user of the machine could otherwise run tasks as the agent's user.
+trusted_users = ["root"]
+
 server {
   enabled          = true
   bootstrap_expect = 1

@@ -9,6 +9,7 @@ mod artifact;
 mod audit;
 mod autopilot;
 mod autoscaling;
+mod callers;
 mod client;
 mod consul;
 mod decode;
@@ -50,6 +51,7 @@ pub use artifact::{Artifacts, bytes};
 pub use audit::{Audit, AuditFilter, AuditSink};
 pub use autopilot::Autopilot;
 pub use autoscaling::Autoscaling;
+pub use callers::{Callers, NoSuchUser, OpenPort, RefusedCaller, TrustedNetwork};
 pub use client::{Client, END_TASKS_WITH_AGENT, HostNetwork, HostVolume, Reserved};
 pub use consul::Consul;
 pub use discovery::{Beside, Discovery, USUAL_CONSUL_URL};
@@ -102,6 +104,18 @@ pub struct Config {
     /// one](../operate/nodes.md#change-the-ip-address-of-a-node-or-a-server). Nomad has no such key.
     #[serde(skip_serializing)]
     pub follow_addresses: Vec<FollowedAddress>,
+    /// Ranges and addresses, such as `"192.0.2.0/24"`, that [may call](callers.md) the ports without ACLs or TLS, and the tasks'
+    /// private ports. Nomad has no such key.
+    #[serde(skip_serializing)]
+    pub trusted_networks: Vec<TrustedNetwork>,
+    /// Names, such as `"*.example.com"`, under which [the API is served](callers.md#host-names) beside the agent's own. With
+    /// any entry, the agent refuses all other names. Nomad has no such key.
+    #[serde(skip_serializing)]
+    pub trusted_hosts: Vec<String>,
+    /// [The machine's users](callers.md#users-of-the-machine) who may call those ports, beside root and the one who has started
+    /// the agent; `"*"` is all. Nomad has no such key.
+    #[serde(skip_serializing)]
+    pub trusted_users: Vec<String>,
     /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.
     pub log_level: String,
     /// Log lines as JSON.
@@ -189,6 +203,9 @@ impl Default for Config {
             data_dir: String::new(),
             bind_addr: String::new(),
             follow_addresses: Vec::new(),
+            trusted_networks: Vec::new(),
+            trusted_hosts: Vec::new(),
+            trusted_users: Vec::new(),
             log_level: "INFO".to_owned(),
             log_json: false,
             log_file: String::new(),

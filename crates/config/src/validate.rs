@@ -97,6 +97,13 @@ impl Config {
                 look_ups.flat_map(|look_up| look_up.warnings).map(|warning| format!("{key}: {warning}")),
             );
         }
+        let is_guarded = self.acl.enabled && self.tls.rpc && !self.tls.rpc_upgrade_mode;
+        if self.server.enabled
+            && !is_guarded
+            && self.trusted_networks.iter().any(|range| range.0.prefix_len() == 0)
+        {
+            warnings.push("trusted_networks has every address, so each caller that reaches this server controls the cluster; turn on TLS and ACLs".to_owned());
+        }
         warnings.extend(super::unknown_names::warnings(self));
         warnings
     }

@@ -175,6 +175,16 @@ impl Raft {
         members_of(&self.inner.core.metrics().borrow_watched())
     }
 
+    /// The same from the core itself, because right after the start it has not published its membership yet.
+    pub async fn stored_members(&self) -> Vec<Member> {
+        let read = self.inner.core.with_raft_state(|state| {
+            Vec::from_iter(
+                state.membership_state.effective().membership().nodes().map(|(_, member)| member.clone()),
+            )
+        });
+        read.await.unwrap_or_default()
+    }
+
     /// The names of the members that last reported a level below `level`, sorted.
     pub fn members_below(&self, level: FeatureLevel) -> Vec<String> {
         feature_level::members_below(&self.inner, level)

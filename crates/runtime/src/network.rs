@@ -3,6 +3,8 @@
 mod attribute;
 mod ipv6;
 mod link;
+#[cfg(target_os = "linux")]
+mod local_socket;
 mod pipeline;
 mod ranges;
 mod route;
@@ -11,6 +13,8 @@ mod template;
 
 pub use ipv6::global_ipv6_of;
 pub use link::{Link, links};
+#[cfg(target_os = "linux")]
+pub use local_socket::LocalSocket;
 pub use route::default_device;
 pub use template::{NO_MATCH, render};
 
@@ -45,6 +49,11 @@ pub fn is_private(ip: IpAddr) -> bool {
         IpAddr::V4(v4) => v4.is_private() || v4.is_loopback() || matches!(v4.octets(), [100, 64..128, ..]),
         IpAddr::V6(v6) => v6.is_unique_local() || v6.is_loopback(),
     }
+}
+
+/// Whether an address is one of this machine's.
+pub fn is_own(ip: IpAddr) -> bool {
+    ip.is_loopback() || addresses().is_ok_and(|all| all.iter().any(|address| address.ip() == ip))
 }
 
 /// Whether this machine has an IPv4 address that other machines may reach.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,6 +29,9 @@ pub struct ConnectionLimits {
     pub handshake_timeout: Duration,
 }
 
+/// Decides on a connection without TLS, from the caller's address to the listener's. The error is a sentence for the caller.
+pub type PlainGuard = Arc<dyn Fn(SocketAddr, SocketAddr) -> Result<(), String> + Send + Sync>;
+
 type Counts = Arc<Mutex<BTreeMap<IpAddr, usize>>>;
 
 /// Admits connections. Clones share the counts.
@@ -38,6 +41,7 @@ pub struct Acceptor {
     port: Port,
     limits: ConnectionLimits,
     open: Counts,
+    plain_guard: Option<PlainGuard>,
 }
 
 /// Counts as one connection of an address until it is dropped.
@@ -48,7 +52,12 @@ pub struct ConnectionSlot {
 
 impl Acceptor {
     pub fn new(transport: Transport, port: Port, limits: ConnectionLimits) -> Acceptor {
-        Acceptor { transport, port, limits, open: Counts::default() }
+        Acceptor { transport, port, limits, open: Counts::default(), plain_guard: None }
+    }
+
+    /// Lets the guard decide on each peer of an RPC port that comes without TLS.
+    pub fn guarding_plain_rpc(self, guard: PlainGuard) -> Acceptor {
+        Acceptor { plain_guard: Some(guard), ..self }
     }
 
     /// Counts a connection.
@@ -119,7 +128,7 @@ impl Acceptor {
             },
             (None, true) => ("the peer uses TLS, but tls.rpc is off here".to_owned(), Some(tcp)),
             (Some(tls), false) if !tls.is_optional => ("the peer does not use TLS".to_owned(), Some(tcp)),
-            (_, false) => return admit(Socket::Plain(tcp)),
+            (_, false) => return admit(Socket::Plain(self.past_guard(tcp, ip).await?)),
         };
         log_refusal(ip, &reason);
         if let Some(tcp) = tcp {
@@ -127,6 +136,24 @@ impl Acceptor {
         }
         Err(io::Error::other(reason))
     }
+
+    async fn past_guard(&self, tcp: TcpStream, ip: IpAddr) -> io::Result<TcpStream> {
+        let Some(guard) = &self.plain_guard else { return Ok(tcp) };
+        let Err(reason) = guard(tcp.peer_addr()?, tcp.local_addr()?) else { return Ok(tcp) };
+        log_refusal(ip, &reason);
+        close_with(tcp, &refusal_for_grpc(&reason)).await;
+        Err(io::Error::other(reason))
+    }
+}
+
+/// HTTP/2's frames SETTINGS and GOAWAY, with the code INADEQUATE_SECURITY. The peer logs the reason, and nothing that it has
+/// sent reaches a parser here.
+fn refusal_for_grpc(reason: &str) -> Vec<u8> {
+    const SETTINGS: [u8; 9] = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+    const GOAWAY_AFTER_LENGTH: [u8; 14] = [7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 12];
+    let reason = crate::cut_for_log(reason).as_bytes();
+    let length = (8 + reason.len() as u32).to_be_bytes();
+    [&SETTINGS, &length[1..], &GOAWAY_AFTER_LENGTH, reason].concat()
 }
 
 /// Fails if there is a roster, and that refuses the caller.

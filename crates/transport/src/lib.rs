@@ -27,7 +27,7 @@ mod silence;
 mod stream;
 mod verifier;
 
-pub use acceptor::{Acceptor, ConnectionLimits, ConnectionSlot, close_with};
+pub use acceptor::{Acceptor, ConnectionLimits, ConnectionSlot, PlainGuard, close_with};
 pub use agent::{CONNECT_LIMIT, Port, Target, Transport};
 pub use client::ClientTls;
 pub use connector::{Connector, Io};

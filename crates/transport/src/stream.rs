@@ -78,6 +78,15 @@ impl Stream {
         self.peer.clone()
     }
 
+    pub fn has_tls(&self) -> bool {
+        matches!(self.socket, Socket::Tls(_))
+    }
+
+    /// True if the handshake has verified a certificate of the peer.
+    pub fn has_certificate(&self) -> bool {
+        matches!(&self.socket, Socket::Tls(tls) if !chain_of(tls).is_empty())
+    }
+
     /// The socket, for setting options.
     pub fn tcp(&self) -> &TcpStream {
         match &self.socket {

@@ -4,6 +4,7 @@
 pub(crate) mod address;
 pub mod body_names;
 pub(crate) mod budget;
+mod callers;
 pub mod catch_panic;
 pub mod cors;
 pub mod cross_site;

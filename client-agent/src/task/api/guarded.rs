@@ -52,6 +52,8 @@ async fn pass_on(
             return refusal(StatusCode::INTERNAL_SERVER_ERROR, format!("cannot check the token: {why}"));
         }
     }
+    // A client of a Unix socket makes a host name up, which the agent would take for a foreign one.
+    request.headers_mut().insert(http::header::HOST, http::HeaderValue::from_static("localhost"));
     let (mut sender, connection) =
         client::conn::http1::handshake(TokioIo::new(address.connect().await?)).await?;
     runtime::task::spawn(connection.with_upgrades());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use config::Limits;
+use config::RefusedCaller;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use hyper::server::conn::http1;
@@ -15,8 +15,10 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use transport::{Acceptor, ConnectionLimits, Port, Stream};
 
+use super::callers::ConnectionGuard;
 use crate::HttpOptions;
-use app::requests::message::Origin;
+use crate::http::serve::outgoing;
+use app::requests::message::{Origin, Response};
 
 /// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
 const REFUSALS_MAX: usize = 256;
@@ -34,12 +36,12 @@ pub async fn accept(
     options: HttpOptions,
     cancel: CancellationToken,
 ) {
-    let HttpOptions { transport, limits, .. } = options;
+    let limits = &options.limits;
     let connections = ConnectionLimits {
         per_address: limits.http_max_conns_per_client as usize,
         handshake_timeout: limits.https_handshake_timeout,
     };
-    let acceptor = Acceptor::new(transport, Port::Http, connections);
+    let acceptor = Acceptor::new(options.transport.clone(), Port::Http, connections);
     let (served, refused) = (tokio_util::task::TaskTracker::new(), tokio_util::task::TaskTracker::new());
     let open = Metrics::global().gauge("nomad.agent.http.connections", &Metrics::global().host_label());
     while let Some(accepted) = cancel.run_until_cancelled(listener.accept()).await {
@@ -59,8 +61,8 @@ pub async fn accept(
             Err(_) => continue,
         };
         // With one token, all connections would take the same lock whenever they wake.
-        let (acceptor, respond, limits, cancel) =
-            (acceptor.clone(), respond.clone(), limits.clone(), cancel.child_token());
+        let (acceptor, respond, options, cancel) =
+            (acceptor.clone(), respond.clone(), options.clone(), cancel.child_token());
         let counted = Counted::on(open.clone());
         tracker.spawn(
             async move {
@@ -70,7 +72,7 @@ pub async fn accept(
                     return;
                 };
                 match slot {
-                    Ok(_slot) => connection(stream, from, respond, &limits, cancel).await,
+                    Ok(_slot) => connection(stream, from, respond, &options, cancel).await,
                     Err(limit) => refuse(stream, &limit).await,
                 }
             }
@@ -110,14 +112,27 @@ async fn refuse(stream: Stream, limit: &str) {
     transport::close_with(stream, response.as_bytes()).await;
 }
 
+fn forbid(
+    remote: SocketAddr,
+    refusal: &RefusedCaller,
+    body: Body,
+) -> BoxFuture<'static, http::Response<Body>> {
+    let text = refusal.to_string();
+    transport::log_refusal(remote.ip(), &text);
+    super::read::discard_in_background(body.into_data_stream());
+    let response = Response::text(http::StatusCode::FORBIDDEN, text).with_header("connection", "close");
+    std::future::ready(outgoing(response)).boxed()
+}
+
 async fn connection(
     stream: Stream,
     remote: SocketAddr,
     respond: Responder,
-    limits: &Limits,
+    options: &HttpOptions,
     cancel: CancellationToken,
 ) {
     let Ok(local) = stream.tcp().local_addr().map(canonical) else { return };
+    let (limits, guard) = (&options.limits, ConnectionGuard::new(options.clone(), &stream, remote, local));
     // The kernel counts the time for which the caller's window stays closed, for sockets and streams too.
     let timeout = Some(limits.http_write_timeout).filter(|timeout| !timeout.is_zero());
     if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_user_timeout(timeout) {
@@ -128,7 +143,11 @@ async fn connection(
         tracing::debug!(%error, "cannot limit what the kernel holds of an answer");
     }
     let service = hyper::service::service_fn(move |request: http::Request<hyper::body::Incoming>| {
-        respond(Origin::Direct { remote, local }, request.map(Body::new)).map(Ok::<_, !>)
+        let response = match guard.admit(&request) {
+            Ok(()) => respond(Origin::Direct { remote, local }, request.map(Body::new)),
+            Err(refusal) => forbid(remote, &refusal, Body::new(request.into_body())),
+        };
+        response.map(Ok::<_, !>)
     });
     let mut connection = std::pin::pin!(
         http1::Builder::new()

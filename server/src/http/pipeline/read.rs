@@ -38,7 +38,7 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     let read = read_body(agent, &mut request, &mut body, dir).await;
     // A body that is late or cut short has no rest to wait for.
     if !matches!(read, Ok(()) | Err(ApiError::BadRequest(_))) {
-        runtime::task::spawn(tokio::time::timeout(DISCARD_LIMIT, discard(body)));
+        discard_in_background(body);
     }
     let read = read.and_then(|()| address::settle(&mut request));
     let entry = Entry::admit(agent, &request, origin).await?;
@@ -54,8 +54,9 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
 
 /// Reads the rest of a refused body while the answer goes out. Closing a connection with unread input resets it, and a
 /// caller that is still sending would get "broken pipe" instead of the refusal.
-async fn discard(mut body: BodyDataStream) {
-    while let Some(Ok(_)) = body.next().await {}
+pub(super) fn discard_in_background(mut body: BodyDataStream) {
+    let discard = async move { while let Some(Ok(_)) = body.next().await {} };
+    runtime::task::spawn(tokio::time::timeout(DISCARD_LIMIT, discard));
 }
 
 async fn read_body(

@@ -107,6 +107,12 @@ fn address(node: &Node, from: IpAddr) -> String {
     }
 }
 
+/// Where the node's agent has last called from, as [`address`] has written it.
+pub(crate) fn last_caller(node: &Node) -> &str {
+    let stored = node.holder.as_ref().map_or(&node.http_addr, |holder| &holder.address);
+    stored.strip_suffix(')').and_then(|rest| rest.rsplit_once(" (from ")).map_or(stored, |(_, ip)| ip)
+}
+
 /// Only a wrong secret is fatal. After a fatal refusal the agent backs off for as long as its node may be absent, and
 /// other errors (a full disk, an unknown outcome) clear up sooner.
 pub fn not_registered(error: &CommandError) -> Refused {

@@ -36,7 +36,6 @@ async fn introduction(cluster: &Cluster, flags: &str) -> String {
 #[tokio::test]
 async fn a_node_needs_an_introduction_and_cannot_pass_for_another() {
     let mut cluster = server("client_introduction { enforcement = \"strict\" }", "").await;
-    logged(&cluster, 0, "ACLs are on, but RPC has no mutual TLS").await;
     let client = cluster.add_client("").unwrap();
     logged(&cluster, client, "node intro create").await;
     assert_eq!(send(&cluster, 0, ROOT, "GET /v1/nodes", Value::Null).await.1, "[]");
