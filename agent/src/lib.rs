@@ -200,6 +200,7 @@ impl Running {
         let client = if config.client.enabled {
             let options = client_agent::Options {
                 transport,
+                callers: http.callers.clone(),
                 consul_beside: beside.clone(),
                 stream_budget: Some(Arc::new(memory::StreamsOfNode(budget.clone()))),
                 machine_id: settings.grant.as_ref().map(|grant| grant.machine.id),

@@ -163,7 +163,9 @@ pub struct Options {
     pub templates: config::Template,
     /// Where DNS for services listens, if it does.
     pub dns: Option<std::net::SocketAddr>,
-    /// A DNS name without a namespace covers only the asker's.
+    /// Who may ask there.
+    pub callers: std::sync::Arc<config::Callers>,
+    /// A DNS name without a namespace covers only one.
     pub separate_namespaces: bool,
     /// Tasks get the services of their namespace in `/etc/hosts`.
     pub short_names: bool,
@@ -307,7 +309,8 @@ impl Default for Options {
             mock_driver_enabled: false,
             templates: Default::default(),
             dns: None,
-            separate_namespaces: false,
+            callers: Default::default(),
+            separate_namespaces: true,
             short_names: false,
             consul: Default::default(),
             vault: Default::default(),

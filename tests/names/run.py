@@ -123,7 +123,7 @@ def a_long_name_covers_one_namespace(world: World) -> None:
     assert found.split() == [PRODUCTION]
     bridge = world.inside("dns", "sed -n 's/nameserver //p' /etc/resolv.conf")
     assert STAGING in world.inside("plain", f"nslookup -type=a db.service.consul {bridge}")
-    assert "SERVFAIL" in world.node.run("dig", "+time=20", f"@{bridge}", "db.service.consul")
+    assert world.node.run("dig", "+time=20", f"@{bridge}", "+short", "db.service.consul").split() == [PRODUCTION]
 
 
 def a_read_of_the_catalog_covers_one_namespace(world: World) -> None:

@@ -90,7 +90,7 @@ pub(super) async fn begin(
     responder.damaged_files.report().await;
 
     let tracker = TaskTracker::new();
-    discovery::start(&allocs, options.dns, &tracker).await;
+    discovery::start(&allocs, options.dns, options.callers.clone(), &tracker).await;
     spawn_watchers(&options, &allocs, &responder, silent_cloud, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());

@@ -198,6 +198,7 @@ impl AllocRunner {
                 vault: None,
                 api: None,
                 api_port: None,
+                host_task: None,
                 plugin: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };

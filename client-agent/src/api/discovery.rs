@@ -22,7 +22,12 @@ const BRIDGE_RETRY: Duration = Duration::from_secs(15);
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// A DNS port that is taken, for example by a real Consul, is logged and left alone: tasks matter more.
-pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, tracker: &TaskTracker) {
+pub(crate) async fn start(
+    allocs: &Arc<AllocContext>,
+    dns: Option<SocketAddr>,
+    callers: Arc<config::Callers>,
+    tracker: &TaskTracker,
+) {
     let (node, cancel) = (&allocs.tasks.node, || allocs.tasks.cancel.clone());
     if let Some(vault) = allocs.tasks.inputs.vault.clone() {
         let node = Arc::clone(node);
@@ -44,7 +49,7 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
     tracker.spawn(cancel().run_until_cancelled_owned(vital("consul-in-use", following)).boxed());
     start_consul(allocs, tracker);
     let Some(address) = dns else { return };
-    let resolver = Resolver::new(&allocs.tasks);
+    let resolver = Resolver::new(&allocs.tasks, callers);
     match Sockets::bind(address).await {
         Ok(sockets) => drop(
             tracker.spawn(

@@ -1,5 +1,6 @@
 //! Answers DNS questions about services and nodes, over UDP and TCP. See `docs/internals/discovery.md`.
 
+mod asker;
 pub(crate) mod bridge;
 mod datagrams;
 mod forward;
@@ -9,20 +10,19 @@ mod name;
 mod records;
 mod reply;
 
-use std::net::IpAddr;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use runtime::Mint;
 use simple_dns::rdata::{CNAME, RData};
 use simple_dns::{CLASS, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, SimpleDnsError, TYPE};
 use sorting::SliceOrder;
-use tokio::time::timeout;
 
 use crate::node::live::LiveNode;
-use crate::node::task_addresses::TaskAddresses;
 use crate::task::context::TaskContext;
+use asker::Askers;
 pub(crate) use listen::Sockets;
-use lookup::{ANSWER_TIMEOUT, Lookups};
+use lookup::Lookups;
 use name::{Asked, Subject};
 use reply::{Entry, Reply};
 
@@ -32,27 +32,41 @@ pub(crate) struct Resolver {
     lookups: Lookups,
     mint: Mint,
     /// `None` if a name without a namespace covers all of them.
-    addresses: Option<Arc<TaskAddresses>>,
+    askers: Option<Askers>,
+    callers: Arc<config::Callers>,
 }
 
 /// How a question arrived.
 #[derive(Clone, Copy)]
 struct Route {
     tcp: bool,
-    /// The sender, if it has asked the tasks' listener on the bridge.
-    task: Option<IpAddr>,
-    /// Names outside the cluster go to the machine's resolvers.
+    peer: SocketAddr,
+    /// The address that was asked.
+    own: SocketAddr,
+    /// The sender is on the bridge, so names outside the cluster go to the machine's resolvers.
     forwards: bool,
 }
 
 impl Resolver {
-    pub(crate) fn new(tasks: &TaskContext) -> Arc<Self> {
+    pub(crate) fn new(tasks: &TaskContext, callers: Arc<config::Callers>) -> Arc<Self> {
         Arc::new(Resolver {
             node: Arc::clone(&tasks.node),
             lookups: Lookups::new(Arc::clone(&tasks.answers)),
             mint: tasks.mint.clone(),
-            addresses: tasks.addresses.clone(),
+            askers: tasks.addresses.clone().map(Askers::new),
+            callers,
         })
+    }
+
+    /// A refused sender gets no response, because its address may be forged.
+    fn serves(&self, route: Route) -> bool {
+        let sender = route.peer.ip();
+        route.forwards
+            || self
+                .callers
+                .admit_address(config::OpenPort::Dns, sender)
+                .inspect_err(|refusal| transport::log_refusal(sender, &refusal.to_string()))
+                .is_ok()
     }
 
     /// The response to a message; `None` for one that is no question.
@@ -110,18 +124,8 @@ impl Resolver {
     async fn resolve(&self, asked: &Asked<'_>, question: &Question<'_>, route: Route) -> Option<Reply> {
         let node = self.node.now();
         let lacks_namespace = matches!(asked.subject, Subject::Service { .. }) && asked.namespace.is_none();
-        let implied = match (self.addresses.as_ref().filter(|_| lacks_namespace), route.task) {
-            (None, _) => None,
-            (Some(_), None) => Some(model::id::DEFAULT_NAMESPACE.to_owned()),
-            (Some(addresses), Some(task)) => {
-                match timeout(ANSWER_TIMEOUT, addresses.namespace_of(task)).await {
-                    Ok(Some(namespace)) => Some(namespace),
-                    // A guess could send a task of staging to production.
-                    _ => return Some(Reply::new(RCODE::ServerFailure)),
-                }
-            }
-        };
-        let found = self.lookups.find(asked, implied.as_deref(), &node.datacenter).await;
+        let askers = self.askers.as_ref().filter(|_| lacks_namespace);
+        let found = self.lookups.find(asked, askers.map(|askers| (askers, route)), &node.datacenter).await;
         if matches!(asked.subject, Subject::Reverse(_)) && found.as_ref().is_none_or(Vec::is_empty) {
             return None;
         }

@@ -3,7 +3,7 @@
 pub(crate) mod alloc;
 pub(crate) mod history;
 pub(crate) mod host;
-mod processes;
+pub(crate) mod processes;
 pub(crate) mod recent;
 pub(crate) mod sampler;
 

@@ -44,6 +44,7 @@ use super::{event, kept, restart};
 use crate::clock::now_ns;
 use crate::node::cores::CoreReservation;
 use crate::node::store::task_row::{Phase, TaskRow};
+use crate::node::task_addresses::HostTask;
 use crate::task::role::TaskRole;
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
@@ -133,6 +134,8 @@ pub(crate) struct TaskRunner {
     pub(crate) api: Option<AbortOnDropHandle<()>>,
     /// Serves the same on a TCP port, if the task asks for one.
     pub(crate) api_port: Option<AbortOnDropHandle<()>>,
+    /// Held from before the start of a task in the machine's network until its exit, because it may ask DNS at once.
+    pub(crate) host_task: Option<Arc<HostTask>>,
     /// The templates rendered for the last start.
     pub(crate) templates: Option<Templates>,
     /// Since when the kill signal of a CSI plugin waits for unmounts.
@@ -160,9 +163,11 @@ impl TaskRunner {
     async fn live(&mut self) -> Result<(), RunnerCancelled> {
         // Wait for the network to be recovered: templates, services and restarts need it.
         self.network.wait_for(Option::is_some).await.map_err(|_| RunnerCancelled)?;
+        self.host_task = self.row.may_have_process().then(|| self.claim_host_task(None)).flatten();
         self.recover().await?;
         loop {
             self.counted = self.row.may_have_process().then(|| self.halt.count_process());
+            self.host_task.take_if(|_| self.row.phase != Phase::Running);
             match self.row.phase {
                 Phase::Dead => self.dead().await?,
                 Phase::Pending => self.pending().await?,

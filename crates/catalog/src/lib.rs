@@ -4,6 +4,7 @@
 mod agent;
 mod encoder;
 mod for_callers;
+mod implied_namespace;
 mod instance;
 pub mod intentions;
 pub mod keys;
@@ -22,6 +23,7 @@ use state::State;
 pub use encoder::Encoder;
 use encoder::Items;
 pub use for_callers::{Asker, Offered, has_last_resorts, mesh_instances_for};
+pub use implied_namespace::implied_namespace;
 pub use instance::{Instance, node_address};
 pub use listed_tags::{TRAEFIK_PREFIX, listed_tags};
 pub use query::Query;
@@ -36,6 +38,8 @@ pub struct Catalog<'a> {
     pub caller: Option<&'a Node>,
     /// Whether the caller may see the services of a namespace.
     pub sees_namespace: &'a dyn Fn(&str) -> bool,
+    /// Whether a service's name means only [one of those namespaces](implied_namespace).
+    pub implies_namespace: bool,
     /// If the caller is a task, its group's services in the mesh. It sees the intentions about these.
     pub own_services: Option<Vec<&'a str>>,
     /// Whether the caller may see nodes apart from their services, and their metadata.
@@ -129,6 +133,11 @@ impl<'a> Catalog<'a> {
     fn visible(&self, service: &'a ServiceRegistration) -> Option<Instance<'a>> {
         let one = Instance::of(self.state, service).filter(|_| (self.sees_namespace)(&service.namespace))?;
         self.caller.is_none_or(|caller| one.is_reachable_from(self.state, caller)).then_some(one)
+    }
+
+    /// The one namespace whose instances a name means; `None` for all.
+    fn namespace_of(&self, service: &str) -> Option<&'a str> {
+        self.implies_namespace.then(|| implied_namespace(self.state, service, self.sees_namespace))
     }
 
     fn on_node(&self, node: &Node) -> impl Iterator<Item = Instance<'a>> {

@@ -27,7 +27,9 @@ impl<'a> Catalog<'a> {
 
     /// The instances of a service that have all wanted tags, by node and id. Those of the `near` node come first.
     pub(crate) fn named(&self, name: &str, query: &Query) -> impl Iterator<Item = Instance<'a>> + use<'a> {
-        self.chosen(self.state.services_everywhere(name).collect(), query)
+        let only = self.namespace_of(name);
+        let all = self.state.services_everywhere(name);
+        self.chosen(all.filter(|one| only.is_none_or(|only| only == one.namespace)).collect(), query)
     }
 
     /// The same for the sidecars and native instances that take its calls.
@@ -58,11 +60,14 @@ impl<'a> Catalog<'a> {
         query: &Query,
     ) -> Result<BTreeMap<&'a str, Vec<&'a str>>, ConsulResponse> {
         let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        let mut seen = BTreeSet::new();
+        let (mut seen, mut namespaces) = (BTreeSet::new(), BTreeMap::new());
         for one in self.instances(query) {
             if query.filter.is_none() || query.admits(&self.flat_json(one))? {
                 let name = one.service.service_name.as_str();
-                let new = crate::listed_tags(self.state, one.service).filter(|tag| seen.insert((name, *tag)));
+                let only = *namespaces.entry(name).or_insert_with(|| self.namespace_of(name));
+                let is_meant = only.is_none_or(|only| only == one.service.namespace);
+                let new = crate::listed_tags(self.state, one.service)
+                    .filter(|tag| is_meant && seen.insert((name, *tag)));
                 names.entry(name).or_default().extend(new);
             }
         }

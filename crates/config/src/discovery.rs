@@ -21,7 +21,7 @@ pub struct Discovery {
     pub find_consul: bool,
     /// Give tasks the [short names](services.md#short-names) of the services in their namespace.
     pub short_names: bool,
-    /// A DNS name or a read of Consul's API covers [one namespace](services.md#namespaces), not all. Set it on every agent.
+    /// A name in DNS or in Consul's API means [one namespace](services.md#namespaces). `false`, on every agent, merges all.
     pub separate_namespaces: bool,
 }
 
@@ -33,7 +33,7 @@ impl Default for Discovery {
             bind_addr: std::net::Ipv4Addr::LOCALHOST.into(),
             find_consul: true,
             short_names: false,
-            separate_namespaces: false,
+            separate_namespaces: true,
         }
     }
 }

@@ -32,7 +32,7 @@ use super::agent::send;
 use app::App;
 use app::nodes::sessions::AgentQueue;
 
-/// Only routes and unattended instances depend on jobs and allocations, so other sessions do not wake for the last two.
+/// Only routes and unattended instances depend on the last two, and DNS names on jobs, so other sessions do not wake for them.
 const TABLES: [Table; 7] =
     [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services, Table::Jobs, Table::Allocs];
 /// Maximum size of one result, in bytes.
@@ -159,6 +159,13 @@ impl Subscriptions {
         };
         if self.subscribed.lock().values().any(follows_allocations) {
             &TABLES
+        } else if self
+            .subscribed
+            .lock()
+            .values()
+            .any(|one| matches!(one.question.about, Some(About::DnsService(_))))
+        {
+            &TABLES[..TABLES.len() - 1]
         } else {
             &TABLES[..TABLES.len() - 2]
         }
@@ -252,6 +259,7 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
             for found in instances::registrations(state, &own(state, node), namespace, about) {
                 (&found.service.id, found.service.changed_index(), found.health()).hash(&mut hasher);
             }
+            instances::implied_namespace(state, about).hash(&mut hasher);
         }
         Some(About::Services(_)) => {
             for found in of_namespace(state, namespace) {
@@ -356,7 +364,10 @@ async fn run_query(
             let addresses = listing.addresses.iter().map(ToString::to_string);
             result.instances = addresses.map(|address| Instance { address, ..Instance::default() }).collect();
         }
-        Some(about) => result.instances = instances::answer(state, &own(state, node), namespace, about),
+        Some(about) => {
+            result.instances = instances::answer(state, &own(state, node), namespace, about);
+            instances::implied_namespace(state, about).clone_into(&mut result.implied_namespace);
+        }
         None => result = Told::failed(ErrorCode::UnknownQuery, UNKNOWN_QUERY),
     }
     if result.encoded_len() > RESULT_BYTES_MAX {

@@ -3,7 +3,7 @@
 //! Bound to all addresses, a plain socket would reply from that of the route, and the asker would drop the reply.
 
 use std::io::{self, IoSlice, IoSliceMut};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::fd::AsRawFd;
 
 use nix::libc::{in_pktinfo, in6_pktinfo};
@@ -26,6 +26,16 @@ pub(super) struct Ends {
 enum Own {
     V4(in_pktinfo),
     V6(in6_pktinfo),
+}
+
+impl Ends {
+    /// The address that was asked.
+    pub(super) fn own_ip(&self) -> Option<IpAddr> {
+        self.own.map(|own| match own {
+            Own::V4(own) => own.ipi_addr.s_addr.to_ne_bytes().into(),
+            Own::V6(own) => own.ipi6_addr.s6_addr.into(),
+        })
+    }
 }
 
 impl Datagrams {

@@ -1,7 +1,7 @@
 //! Receives questions on a pair of UDP and TCP sockets.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -53,9 +53,11 @@ impl Sockets {
 
     /// Answers until it is dropped. Senders in the subnet `tasks` may ask for other names too.
     pub(crate) async fn serve(self, resolver: Arc<Resolver>, tasks: Option<IpNet>) {
-        let route = |tcp, peer: SocketAddr| Route {
+        let Ok(bound) = self.tcp.local_addr() else { return };
+        let route = |tcp, peer: SocketAddr, own: Option<IpAddr>| Route {
             tcp,
-            task: tasks.map(|_| peer.ip()),
+            peer,
+            own: SocketAddr::new(own.unwrap_or(bound.ip()), bound.port()),
             forwards: tasks.is_some_and(|net| net.contains(&peer.ip())),
         };
         let (mut datagrams, mut connections) = (JoinSet::new(), JoinSet::new());
@@ -65,11 +67,20 @@ impl Sockets {
             tokio::select! {
                 received = self.udp.receive(&mut buffer), if datagrams.len() < AT_ONCE => {
                     let Ok((length, ends)) = received else { continue };
-                    let (udp, message, route) = (Arc::clone(&self.udp), buffer[..length].to_vec(), route(false, ends.peer));
+                    let route = route(false, ends.peer, ends.own_ip());
+                    if !resolver.serves(route) {
+                        continue;
+                    }
+                    let (udp, message) = (Arc::clone(&self.udp), buffer[..length].to_vec());
                     datagrams.spawn(async move { udp.reply(&resolver.respond(&message, route).await?, ends).await.ok() }.boxed());
                 }
                 accepted = self.tcp.accept(), if connections.len() < AT_ONCE => match accepted {
-                    Ok((stream, peer)) => drop(connections.spawn(serve_connection(stream, resolver, route(true, peer)).boxed())),
+                    Ok((stream, peer)) => {
+                        let route = route(true, peer, stream.local_addr().ok().map(|own| own.ip()));
+                        if resolver.serves(route) {
+                            connections.spawn(serve_connection(stream, resolver, route).boxed());
+                        }
+                    }
                     Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
                 },
                 Some(_) = datagrams.join_next() => {}

@@ -10,6 +10,8 @@ use proto::v1::{Instance, Told};
 use template::{Lookup, Query};
 use tokio::time::{Instant, timeout};
 
+use super::Route;
+use super::asker::Askers;
 use super::name::{Asked, Subject};
 use crate::task::template_data::{Subscription, TemplateData};
 
@@ -32,11 +34,11 @@ impl Lookups {
     }
 
     /// The healthy matches of a name. `None` if no server answers or the datacenter is unknown.
-    /// `implied` is the namespace of a name that has none.
+    /// With `asker`, a name without a namespace means that of its sender.
     pub(super) async fn find(
         &self,
         asked: &Asked<'_>,
-        implied: Option<&str>,
+        asker: Option<(&Askers, Route)>,
         own_datacenter: &str,
     ) -> Option<Vec<Instance>> {
         let (lookup, tag) = match &asked.subject {
@@ -45,6 +47,14 @@ impl Lookups {
             Subject::Reverse(address) => (Lookup::Address(address.to_string()), None),
             Subject::Address(_) | Subject::Zone | Subject::Unknown => return Some(Vec::new()),
         };
+        let told = self.fetch(lookup).await?;
+        let implied = match asker.filter(|_| !told.instances.is_empty()) {
+            Some((askers, route)) => {
+                let of_others = Some(told.implied_namespace.as_str()).filter(|name| !name.is_empty());
+                Some(askers.namespace(route, of_others.unwrap_or(model::id::DEFAULT_NAMESPACE)).await?)
+            }
+            None => None,
+        };
         let is = |wanted: Option<&str>, actual: &str| {
             wanted.is_none_or(|wanted| wanted.eq_ignore_ascii_case(actual))
         };
@@ -52,10 +62,10 @@ impl Lookups {
             one.status != Health::Critical.as_str()
                 && is(asked.datacenter, &one.datacenter)
                 && is(asked.namespace, &one.namespace)
-                && implied.is_none_or(|namespace| namespace == one.namespace)
+                && implied.as_ref().is_none_or(|namespace| *namespace == one.namespace)
                 && (tag.is_none() || one.tags.iter().any(|candidate| is(tag, candidate)))
         };
-        let found: Vec<_> = self.fetch(lookup).await?.instances.iter().filter(matches).cloned().collect();
+        let found: Vec<_> = told.instances.iter().filter(matches).cloned().collect();
         if let Some(name) =
             asked.datacenter.filter(|_| found.is_empty() && !is(asked.datacenter, own_datacenter))
         {

@@ -34,6 +34,10 @@ pub(crate) fn descendants(pid: i32) -> Vec<Usage> {
     found
 }
 
+pub(crate) fn parent(pid: i32) -> Option<i32> {
+    Some(usage(&pid.to_string())?.parent)
+}
+
 fn all() -> Vec<Usage> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     entries.filter_map(|entry| usage(entry.file_name().to_str()?)).collect()

@@ -9,6 +9,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{Control, RunnerCancelled, TaskRunner, csi_plugin};
 use crate::clock::now_ns;
+use crate::node::task_addresses::HostTask;
 use crate::task::config::TaskSite;
 use crate::task::lifecycle::{KillReason, Standing};
 use crate::task::mesh::{Feed, pulse, upstreams};
@@ -33,6 +34,7 @@ impl TaskRunner {
         let (_feeding, mut calls) = (self.feed_proxy(&site, warnings.clone()), upstreams::follow(&site));
         let mut frozen = pulse::until_frozen(&site);
         let _discovery = (self.follow_short_names(warnings), self.claim_address(&site.network.ip));
+        self.host_task = handle.pid().and_then(|pid| self.claim_host_task(Some(pid)));
         let _keeping = ingress::keep(&self.context, &site, handle.pid());
         let _noting = self.note_host_volumes();
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
@@ -124,6 +126,20 @@ impl TaskRunner {
     fn claim_address(&self, of_group: &str) -> Option<Arc<str>> {
         let address = self.row.address.as_ref().map_or(of_group, |own| &own.ip).parse().ok()?;
         Some(self.context.addresses.as_ref()?.claim(address, &self.alloc.borrow().namespace))
+    }
+
+    /// Tells DNS of a task in the machine's network.
+    pub(super) fn claim_host_task(&self, pid: Option<i32>) -> Option<Arc<HostTask>> {
+        let (addresses, task) = (self.context.addresses.as_ref()?, self.task());
+        let is_container = matches!(task.driver.as_str(), "docker" | "podman");
+        let shares_network = match task.config.get("network_mode").filter(|_| is_container) {
+            Some(mode) => mode.as_str() == Some("host"),
+            None => {
+                !is_container && self.network.borrow().as_ref().is_none_or(|network| network.ip.is_empty())
+            }
+        };
+        let namespace = self.alloc.borrow().namespace.clone();
+        shares_network.then(|| addresses.claim_for_host_task(HostTask { namespace, pid }))
     }
 
     async fn ended(&mut self, exit: &ExitResult, handle: Arc<dyn TaskHandle>) -> Result<(), RunnerCancelled> {

@@ -177,6 +177,7 @@ impl TaskRunner {
             return self.not_started(&span, withdrawn.into()).await;
         }
         self.started_on = Some(config.cores.clone());
+        self.host_task = self.claim_host_task(None);
         let started = driver.start(config).instrument(driver_span.clone()).await;
         if started.is_err() {
             runtime::trace::fail(&driver_span, &"the task was not started");

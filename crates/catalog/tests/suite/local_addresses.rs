@@ -73,6 +73,7 @@ fn told(cluster: &Cluster, caller: &Node) -> [usize; 2] {
         caller: Some(caller),
         sees_namespace: &|_| true,
         sees_nodes: false,
+        implies_namespace: false,
         own_services: None,
         leader: String::new(),
         servers: Vec::new(),

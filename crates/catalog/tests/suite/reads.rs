@@ -33,6 +33,7 @@ fn read(state: &State, path: &str, query: &str) -> Value {
         caller: None,
         sees_namespace: &|_| true,
         sees_nodes: true,
+        implies_namespace: false,
         own_services: None,
         leader: String::new(),
         servers: Vec::new(),

@@ -36,6 +36,13 @@ impl State {
         self.services.everywhere(service).filter(is_listed)
     }
 
+    /// The namespaces in which a job declares a service, stopped or not, or has an instance of it. They repeat.
+    pub fn namespaces_of_service<'a>(&'a self, service: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+        let jobs = self.jobs.links.service_names.get(&service.to_ascii_lowercase()).into_iter().flatten();
+        jobs.map(|job| job.namespace())
+            .chain(self.services.everywhere(service).map(|one| one.namespace.as_str()))
+    }
+
     /// Registrations of one namespace, by name and id.
     pub fn services_of_namespace<'a>(
         &'a self,

@@ -22,6 +22,8 @@ pub struct JobLinks {
     pub(crate) by_token: OrdMap<(JobKey, String), OrdSet<JobKey>>,
     /// The jobs that have each name in the service mesh.
     pub(crate) mesh_names: OrdMap<String, OrdSet<JobKey>>,
+    /// The jobs that declare each service, by its name in lower case.
+    pub(crate) service_names: OrdMap<String, OrdSet<JobKey>>,
 }
 
 /// The dispatched children of one job that are not dead.
@@ -36,7 +38,9 @@ pub struct Queue {
 impl JobLinks {
     /// True if the job appears in any of the indexes.
     pub(crate) fn concern(job: &Job) -> bool {
-        job.dispatched || job.dependencies().next().is_some() || job.mesh_names().next().is_some()
+        job.dispatched
+            || job.dependencies().next().is_some()
+            || job.task_groups.iter().any(|group| group.all_services().next().is_some())
     }
 
     /// Enters a job, or with `present` false takes out one that was entered.
@@ -51,6 +55,7 @@ impl JobLinks {
             .filter(|_| !job.stop)
             .for_each(|dependency| note_in(index, other(&dependency.job), key, present));
         job.mesh_names().for_each(|name| note_in(&mut self.mesh_names, name.to_owned(), key, present));
+        service_names(job).for_each(|name| note_in(&mut self.service_names, name, key, present));
         self.note_child(key, job, present);
     }
 
@@ -60,6 +65,7 @@ impl JobLinks {
             && old.dependencies().next().is_some()
             && old.dependencies().eq(new.dependencies())
             && old.mesh_names().eq(new.mesh_names())
+            && service_names(old).eq(service_names(new))
     }
 
     /// Replaces a job by one that [names the same](Self::name_the_same), and writes only the entries that differ.
@@ -121,6 +127,10 @@ impl JobLinks {
             self.queues.remove(&parent);
         }
     }
+}
+
+fn service_names(job: &Job) -> impl Iterator<Item = String> {
+    job.service_names(|_| true).map(|(name, _)| name)
 }
 
 pub(crate) fn note_in<K: Ord + Clone, V: Ord + Clone>(

@@ -172,16 +172,17 @@ fn local_node(app: &HttpApp, request: &Request) -> Option<model::NodeId> {
     request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id())
 }
 
-/// The one namespace whose services a read shows; `None` for all. The mesh has one set of names.
-fn only_namespace<'a>(app: &HttpApp, request: &'a Request, path: &str, query: &'a Query) -> Option<&'a str> {
+/// The namespace whose services a read shows, or `*` for all together. `None` if the caller is in none and names none.
+fn asked_namespace<'a>(app: &HttpApp, request: &'a Request, path: &str, query: &'a Query) -> Option<&'a str> {
+    // The mesh has one set of names.
     if !app.options.separate_namespaces || is_of_mesh(path) || path.split('/').nth(1) == Some("connect") {
-        return None;
+        return Some("*");
     }
     let own = match &request.caller.identity {
         Identity::Task { workload, .. } => Some(workload.namespace.as_str()),
         _ => None,
     };
-    Some(namespace_or_default(query.namespace().or(request.namespace()).or(own))).filter(|name| *name != "*")
+    query.namespace().or(request.namespace()).or(own)
 }
 
 fn read_catalog(
@@ -193,7 +194,8 @@ fn read_catalog(
     encoder: Encoder<'_>,
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
-    let only = only_namespace(app, request, path, query);
+    let asked = asked_namespace(app, request, path, query);
+    let only = asked.filter(|name| *name != "*");
     let is_of_intentions = is_of_mesh(path);
     let reads = |namespace: &str| match is_of_intentions {
         true => reads_intentions(rights, namespace),
@@ -204,6 +206,7 @@ fn read_catalog(
         local: local_node(app, request).and_then(|id| state.node(id)).map(|node| &**node),
         caller: request.caller.node_of_task(state),
         sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && reads(namespace),
+        implies_namespace: asked.is_none(),
         own_services: own_services(state, request),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
         leader: app.servers().known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),

@@ -25,6 +25,11 @@ pub(super) fn registrations<'a>(
     }
 }
 
+/// Empty unless the query is about a service in DNS.
+pub(super) fn implied_namespace<'a>(state: &'a State, about: &About) -> &'a str {
+    if let About::DnsService(name) = about { catalog::implied_namespace(state, name, |_| true) } else { "" }
+}
+
 pub(super) fn answer(state: &State, caller: &Node, namespace: &str, about: &About) -> Vec<Instance> {
     // A node that is down gives way to its successor.
     let node = |wanted: &dyn Fn(&Node) -> bool| {

@@ -114,6 +114,7 @@ impl Question<'_> {
             caller: self.state.node(self.node).map(|node| &**node),
             sees_namespace: &|_| true,
             sees_nodes: false,
+            implies_namespace: false,
             own_services: None,
             leader: String::new(),
             servers: Vec::new(),

@@ -46,6 +46,7 @@ pub(super) fn answer(state: &State, rights: &Rights, own: NodeId, about: &About)
         caller: state.node(own).map(|node| &**node),
         sees_namespace: &|namespace| rights.services(namespace),
         sees_nodes: true,
+        implies_namespace: false,
         own_services: None,
         leader: String::new(),
         servers: Vec::new(),

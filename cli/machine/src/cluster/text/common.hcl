@@ -50,7 +50,5 @@ telemetry {
 discovery {
   dns_port    = @dns_port@ # DNS for services, on a node's loopback and its tasks' bridge; 0 turns it off.
   find_consul = false # A Consul on this machine is used only if a "consul" block names it.
-
-  short_names         = true # A task finds the service "db" of its namespace under the name "db".
-  separate_namespaces = true # Services with equal names in different namespaces stay apart.
+  short_names = true # A task finds the service "db" of its namespace under the name "db".
 }
