@@ -5,7 +5,7 @@ version: "3.8"
 x-server: &server
   image: ${DROVER_IMAGE:-drover:dev}
   pull_policy: never
-  restart: unless-stopped
+  restart: on-failure
   init: true
   healthcheck:
     test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:4646/v1/agent/health?type=server"]
@@ -16,7 +16,7 @@ x-server: &server
 x-client: &client
   image: ${DROVER_IMAGE:-drover:dev}
   pull_policy: never
-  restart: unless-stopped
+  restart: on-failure
   init: true
   healthcheck:
     test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:4646/v1/agent/health?type=client"]

@@ -1,12 +1,13 @@
 # Three servers and three or four client agents. `docker compose up` builds the image from the sources if there is none.
 # `deploy/cluster up` makes it from a binary of this machine instead, and pulls nothing.
 # Valid for docker-compose 1.29 and for docker compose. The HTTP API of the servers is published on loopback.
+# The cluster has no ACLs, so its containers restart after a crash, but not when the machine boots.
 version: "3.8"
 
 x-server: &server
   image: ${DROVER_IMAGE:-drover:dev}
   pull_policy: never
-  restart: unless-stopped
+  restart: on-failure
   init: true
   healthcheck:
     test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:4646/v1/agent/health?type=server"]
@@ -17,7 +18,7 @@ x-server: &server
 x-client: &client
   image: ${DROVER_IMAGE:-drover:dev}
   pull_policy: never
-  restart: unless-stopped
+  restart: on-failure
   init: true
   depends_on: [server1, server2, server3]
   healthcheck:
@@ -33,7 +34,7 @@ x-client: &client
 x-client4: &client4
   image: ${DROVER_IMAGE:-drover:dev}
   pull_policy: never
-  restart: unless-stopped
+  restart: on-failure
   init: true
   scale: ${DROVER_DOCKER:-0}
   network_mode: host

@@ -2,6 +2,8 @@
 data_dir  = "/var/lib/drover"
 bind_addr = "0.0.0.0"
 
+trusted_hosts = ["localhost"]
+
 client {
   enabled = true
   servers = ["server1", "server2", "server3"]

@@ -2,6 +2,9 @@
 data_dir  = "/var/lib/drover"
 bind_addr = "0.0.0.0"
 
+# A web page could point a name of its own at the published port. With this key, only these and the agent's own are served.
+trusted_hosts = ["localhost"]
+
 server {
   enabled          = true
   bootstrap_expect = 1

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 pub(super) const USUAL: &str = "/etc/drover";
 const FILE: &str = "agent.hcl";
 /// Every text that a release has installed. When `deploy/agent.hcl` changes, add the new text and keep the others.
-const PACKAGED: [&str; 1] = [include_str!("text/packaged.hcl")];
+const PACKAGED: [&str; 2] = [include_str!("text/packaged.hcl"), include_str!("text/packaged-0.7.hcl")];
 
 pub(super) struct ConfigDir {
     pub(super) path: PathBuf,
