@@ -18,5 +18,6 @@ pub(crate) fn root() -> Command {
         config_validate: machine::config_validate::command(),
         import: import::command(Some(::agent::client_errors)),
         operator_snapshot: backups::command(),
+        operator_upgrade_check: import::upgrade_check(),
     })
 }

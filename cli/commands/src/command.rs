@@ -56,6 +56,7 @@ pub struct Supplied {
     pub config_validate: Command,
     pub import: Command,
     pub operator_snapshot: Command,
+    pub operator_upgrade_check: Command,
 }
 
 /// The tree of all commands, in the order of the help text.
@@ -69,7 +70,7 @@ pub fn root(supplied: Supplied) -> Command {
         node::command(),
         alloc::command(),
         server::command(),
-        operator::command(supplied.operator_snapshot),
+        operator::command(supplied.operator_snapshot, supplied.operator_upgrade_check),
         deployment::command(),
         eval::command(),
         namespace::command(),

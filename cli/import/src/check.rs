@@ -6,13 +6,16 @@
 
 mod agents;
 mod certificates;
+mod closed;
 mod defaults;
 mod dependents;
 mod jobs;
 mod nodes;
+mod peers;
 mod settings;
 mod shown;
 mod stored;
+pub(crate) mod upgrade;
 mod verdict;
 
 use commands::console::Console;
@@ -41,7 +44,8 @@ pub(crate) async fn run(
 ) -> Result<Verdict, Error> {
     let regions: Vec<String> = nomad.get("/v1/regions", &[]).await?;
     let mut verdict = Verdict::default();
-    if let Err(error) = connect::has_acls(nomad, &format!("{SOURCE_PREFIX}TOKEN")).await {
+    let has_acls = connect::has_acls(nomad, &format!("{SOURCE_PREFIX}TOKEN")).await;
+    if let Err(error) = &has_acls {
         let why = "Nomad leaves out of its lists what another token may not see";
         verdict.add("cluster", "", [Finding::unread(format!("{error}; {why}"))]);
     }
@@ -50,7 +54,7 @@ pub(crate) async fn run(
     console.error("==> Reading the agents' configurations");
     let ports = agents::check(nomad, &nodes, client_errors, &mut verdict).await;
     console.error("==> Reading the jobs");
-    jobs::check(nomad, &ports, &mut verdict).await;
+    jobs::check(nomad, &ports, has_acls.unwrap_or(true), &mut verdict).await;
     console.error("==> Reading the variables and auth methods");
     stored::variables(nomad, &ports, &mut verdict).await;
     stored::auth_methods(nomad, &ports, &mut verdict).await;
@@ -60,6 +64,15 @@ pub(crate) async fn run(
         verdict.add("cluster", "", [Finding::differs(text)]);
     }
     Ok(verdict)
+}
+
+/// Without ACLs there are no teams, so the scheduler's configuration does not matter.
+async fn evictions(cluster: &Cluster, has_acls: bool) -> Result<closed::Evictions, Error> {
+    if !has_acls {
+        return Ok(closed::Evictions::default());
+    }
+    let mut shown: Value = cluster.get("/v1/operator/scheduler/configuration", &[]).await?;
+    Ok(closed::Evictions { config: shown["SchedulerConfig"]["PreemptionConfig"].take() })
 }
 
 /// A string of an answer; empty if it is missing.

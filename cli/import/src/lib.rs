@@ -33,6 +33,7 @@ mod volumes;
 mod write;
 
 pub use check::ClientErrors;
+pub use check::upgrade::command as upgrade_check;
 pub use command::command;
 
 use cluster::Name;

@@ -52,6 +52,11 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     if let ([only], 1) = (invalid.as_slice(), faults.len()) {
         return Err(Failure::new(only.to_string()));
     }
+    let refused = agent::refused_servers(&loaded.config).await;
+    // An only server may name its own address, which is another machine's where a pipeline validates its files.
+    let (refused, refused_here) =
+        if loaded.config.server.bootstrap_expect == 1 { (None, refused) } else { (refused, None) };
+    faults.extend(refused);
     fail_if_any(&faults)?;
     if !(loaded.config.tls.http && loaded.config.tls.rpc) {
         console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
@@ -59,10 +64,19 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     // Only a warning, because the certificates are often not on the machine that validates.
     let tls = agent::tls::load(&loaded.config, &transport::Transport::default());
     let tls = tls.unwrap_or_else(|error| vec![format!("an agent would not start here: {error}")]);
-    let only_here = only_here.iter().map(|fault| format!("this would not work on this machine: {fault}"));
+    let only_here = only_here
+        .iter()
+        .map(ToString::to_string)
+        .chain(refused_here)
+        .map(|fault| format!("this would not work on this machine: {fault}"));
     let warnings =
         loaded.warnings.iter().cloned().chain(loaded.config.warnings()).chain(tls).chain(only_here);
     warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
+    let closed = loaded.config.closed_defaults(&loaded.written);
+    if !closed.is_empty() {
+        let list: String = closed.iter().map(|one| format!("\n  * {one}")).collect();
+        console.error(format!("These defaults concern this configuration. In Nomad and before Drover 0.7.0 they were open:{list}"));
+    }
     console.line("Configuration is valid!");
     Ok(0)
 }

@@ -16,6 +16,7 @@ fn main() -> ExitCode {
         config_validate: CONFIG_VALIDATE.refused(),
         import: import::command(None),
         operator_snapshot: backups::command(),
+        operator_upgrade_check: import::upgrade_check(),
     });
     commands::run(&root, std::env::args_os().skip(1).collect())
 }

@@ -11,7 +11,8 @@ use sorting::Inserted;
 pub struct Written(BTreeMap<String, Value>);
 
 impl Written {
-    pub(super) fn of(tree: Value) -> Self {
+    /// `tree` has the blocks and keys of a file.
+    pub fn of(tree: Value) -> Self {
         let mut written = Written::default();
         written.add(String::new(), tree);
         written
@@ -24,6 +25,13 @@ impl Written {
             }),
             value => drop(self.0.insert(key, value)),
         }
+    }
+
+    /// True if the files set this key, or one in the block of this name.
+    pub fn has(&self, key: &str) -> bool {
+        self.0
+            .keys()
+            .any(|set| set.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with('.')))
     }
 
     /// The keys that only one of the two sets, or that differ in their value.

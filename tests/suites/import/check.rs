@@ -20,6 +20,7 @@ impl Nomad {
         nomad.set("/v1/regions", json!(["global"]));
         nomad.set("/v1/acl/tokens", json!([]));
         nomad.set("/v1/agent/members", json!({"Members": [own["member"]]}));
+        nomad.set("/v1/operator/scheduler/configuration", json!({"SchedulerConfig": {}}));
         nomad.set("/v1/nodes", json!([]));
         nomad.set("/v1/jobs", json!([]));
         nomad.set("/v1/vars", json!([]));
@@ -80,9 +81,47 @@ fn templates(text: &str) -> Value {
 }
 
 #[test]
-fn a_plain_cluster_can_switch_and_nomads_defaults_get_no_word() {
+fn a_plain_cluster_can_switch_and_only_the_closed_defaults_get_a_word() {
     let report = Nomad::new().check().ok();
-    assert_eq!(report, "Read 1 agent, 1 node and 1 job. This cluster can switch to Drover.\n");
+    let (closed, others): (Vec<_>, Vec<_>) =
+        report.lines().partition(|line| line.contains("To keep that open"));
+    assert_eq!(
+        others,
+        ["Good to know:", "", "Read 1 agent, 1 node and 1 job. This cluster can switch to Drover."]
+    );
+    for key in
+        ["trusted_hosts", "env.allowlist", "plugin \"qemu\"", "separate_namespaces", "allow_cloud_metadata"]
+    {
+        assert!(closed.concat().contains(key), "{key} is missing in {report}");
+    }
+    assert!(!report.contains("file_source_dirs") && !report.contains("Podman"), "{report}");
+}
+
+#[test]
+fn machines_that_a_server_without_tls_would_refuse_are_in_the_way() {
+    let mut nomad = Nomad::new();
+    let own = nomad.0.get_mut("/v1/agent/self").unwrap();
+    own["config"]["ACL"]["Enabled"] = json!(true);
+    own["config"]["Addresses"] = json!({"HTTP": "0.0.0.0", "RPC": "0.0.0.0"});
+    own["config"]["Client"]["NetworkInterface"] = json!("eth1");
+    nomad.node(json!({"ID": "two", "Name": "two", "HTTPAddr": "10.255.0.2:4646", "Status": "disconnected"}));
+    let done = nomad.check();
+    assert_eq!(done.exit(), Some(2));
+    assert_lines(&done.text(), &["* node \"two\" at 10.255.0.2: With ACLs and without TLS"]);
+    for key in ["ranges in trusted_networks", "bind_wildcard_default_host_network", "explicit_snapshot_save"]
+    {
+        assert!(done.text().contains(key), "{key} is missing in {}", done.text());
+    }
+}
+
+#[test]
+fn a_job_that_calls_another_namespaces_name_is_named() {
+    let mut nomad = Nomad::new();
+    nomad.job("app", "/TaskGroups/0/Tasks/0/Env", json!({"DB": "postgres://primary.db.service.consul/app"}));
+    let db =
+        with(service("db", "true"), "/TaskGroups/0/Services", json!([{"Name": "db", "Provider": "nomad"}]));
+    nomad.add("job", with(db, "/Namespace", json!("data"))["Job"].take());
+    assert!(nomad.check().ok().contains("write db.service.data.ns.consul"));
 }
 
 #[test]
@@ -208,7 +247,7 @@ fn what_drover_has_is_no_obstacle_but_a_value_that_it_refuses_is() {
         &report,
         &["Would not work:", "* agent \"one\": client.options: \"docker.tls.cert\" cannot be"],
     );
-    assert_eq!(report.matches("\n* ").count(), 1, "{report}");
+    assert_eq!(report.matches("\n* ").count() - report.matches("To keep that open").count(), 1, "{report}");
 }
 
 #[test]

@@ -15,7 +15,7 @@ mod whatif;
 
 use crate::definition::Command;
 
-pub(super) fn command(snapshot: Command) -> Command {
+pub(super) fn command(snapshot: Command, upgrade_check: Command) -> Command {
     let subcommands = vec![
         api::command(),
         attention::command(),
@@ -28,6 +28,7 @@ pub(super) fn command(snapshot: Command) -> Command {
         root::command(),
         scheduler::command(),
         snapshot,
+        upgrade_check,
         utilization::command(),
         whatif::command(),
         Command::unsupported("client-state"),

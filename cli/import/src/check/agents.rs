@@ -9,7 +9,7 @@ use sorting::Inserted;
 
 use super::dependents::Ports;
 use super::verdict::{Finding, Verdict};
-use super::{ClientErrors, certificates, failed, nodes, settings, string};
+use super::{ClientErrors, certificates, failed, nodes, peers, settings, string};
 use crate::cluster::Cluster;
 use crate::{Error, connect};
 use commands::args::Connection;
@@ -50,6 +50,7 @@ pub(super) async fn check(
             return Ports::from([config::Config::default().ports.http.into()]);
         }
     };
+    peers::check(&first["config"], &members, nodes, verdict).await;
     let asked = nomad.client.connection();
     let region = if asked.region.is_empty() { string(&first["config"]["Region"]) } else { &asked.region };
     let all = Vec::from_iter(nodes.iter().map(client).chain(servers(&members, &first, region)));

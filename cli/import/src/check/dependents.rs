@@ -111,12 +111,12 @@ pub(super) fn of_auth_method(method: &Value, ports: &Ports) -> Vec<Finding> {
     found
 }
 
-fn each(list: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn each(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
 /// Adds all keys and strings. Numbers count only in a driver's options, because elsewhere they are sizes and times.
-fn add_text(text: &mut String, value: &Value, with_numbers: bool) {
+pub(super) fn add_text(text: &mut String, value: &Value, with_numbers: bool) {
     match value {
         Value::String(word) => text.extend([word, " "]),
         Value::Number(number) if with_numbers => text.extend([&number.to_string(), " "]),

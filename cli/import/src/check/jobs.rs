@@ -10,12 +10,12 @@ use model::{ClientStatus, Task, TaskGroup};
 
 use super::dependents::{self, Ports};
 use super::verdict::{Finding, Verdict};
-use super::{AT_ONCE, failed};
+use super::{AT_ONCE, closed, failed};
 use crate::cluster::{Cluster, decode};
 use crate::error::one_line;
 use crate::{Error, Name, contents, job, keys, obstacles};
 
-pub(super) async fn check(nomad: &Cluster, ports: &Ports, verdict: &mut Verdict) {
+pub(super) async fn check(nomad: &Cluster, ports: &Ports, has_acls: bool, verdict: &mut Verdict) {
     let listed: Vec<JobStub> = match nomad.list("/v1/jobs", &[("namespace", "*")]).await {
         Ok(listed) => listed,
         Err(error) => return verdict.add("the list of jobs", "", [failed(&error)]),
@@ -23,21 +23,39 @@ pub(super) async fn check(nomad: &Cluster, ports: &Ports, verdict: &mut Verdict)
     let moving = listed.iter().filter(|stub| job::left_out(&job::outline(stub)).is_none());
     let reads = moving.map(|stub| async move {
         let name = Name { namespace: stub.namespace.clone(), key: stub.id.clone() };
-        (name.to_string(), findings(nomad, &name, ports).await)
+        let found = async {
+            let shown: Whole<Job> = nomad.get(&name.job_path(""), &name.query()).await?;
+            let (closed, outline) = closed::of_job(&name, shown.json(), has_acls);
+            Ok::<_, Error>(([findings(nomad, &name, &shown, ports).await?, closed].concat(), outline))
+        };
+        (name.to_string(), found.await)
     });
-    let mut reads = futures::stream::iter(reads).buffered(AT_ONCE);
+    let (mut reads, mut outlines) = (futures::stream::iter(reads).buffered(AT_ONCE), Vec::new());
     while let Some((name, found)) = reads.next().await {
-        if found.is_ok() {
-            verdict.count("job");
+        match found {
+            Ok((found, outline)) => {
+                verdict.count("job");
+                verdict.add("job", &name, found);
+                outlines.push(outline);
+            }
+            Err(error) => verdict.add("job", &name, [failed(&error)]),
         }
-        verdict.add("job", &name, found.unwrap_or_else(|error| vec![failed(&error)]));
     }
+    let evictions = super::evictions(nomad, has_acls).await.unwrap_or_else(|error| {
+        verdict.add("the scheduler's configuration", "", [failed(&error)]);
+        closed::Evictions::default()
+    });
+    closed::of_jobs(&outlines, &evictions, verdict);
 }
 
-async fn findings(nomad: &Cluster, name: &Name, ports: &Ports) -> Result<Vec<Finding>, Error> {
-    let shown: Whole<Job> = nomad.get(&name.job_path(""), &name.query()).await?;
+async fn findings(
+    nomad: &Cluster,
+    name: &Name,
+    shown: &Whole<Job>,
+    ports: &Ports,
+) -> Result<Vec<Finding>, Error> {
     let job: Job = decode(&job::for_drover(shown.json(), false))?;
-    let notes = keys::of_nomad(&shown).into_iter().chain(obstacles::cautions(&job).map(str::to_owned));
+    let notes = keys::of_nomad(shown).into_iter().chain(obstacles::cautions(&job).map(str::to_owned));
     let mut found = Vec::from_iter(notes.map(Finding::differs));
     found.extend(obstacles::of_tasks(&job).into_iter().chain(contents::of_job(&job)).map(Finding::stops));
     found.extend(dependents::of_job(shown.json(), ports));

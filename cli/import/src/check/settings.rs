@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use config::{Config, ConfigError, WITHOUT_EFFECT};
+use config::{Config, ConfigError, WITHOUT_EFFECT, Written};
 use serde_json::{Value, json};
 
 use super::verdict::Finding;
@@ -36,7 +36,32 @@ pub(super) fn findings(shown: &Value, client_errors: ClientErrors) -> Vec<Findin
     );
     found.extend(config.warnings().into_iter().chain(warnings).map(Finding::differs));
     found.extend(trusting(&file).map(Finding::differs));
+    found.extend(closed_defaults(config, file, shown).map(Finding::differs));
     found
+}
+
+/// These depend on the agent's addresses, which the other checks leave out.
+fn closed_defaults(mut config: Config, mut file: Value, shown: &Value) -> impl Iterator<Item = String> {
+    let (addresses, client) = (&shown["Addresses"], &shown["Client"]);
+    for (key, value) in [
+        (&mut config.bind_addr, &shown["BindAddr"]),
+        (&mut config.addresses.http, &addresses["HTTP"]),
+        (&mut config.addresses.rpc, &addresses["RPC"]),
+        (&mut config.client.network_interface, &client["NetworkInterface"]),
+    ] {
+        super::string(value).clone_into(key);
+    }
+    // Nomad shows its default `true` too, so only `false` is the operator's choice.
+    const WILDCARD: &str = "bind_wildcard_default_host_network";
+    if let Some(block) = file["client"].as_object_mut() {
+        block.remove(WILDCARD);
+        block.extend(
+            (client["BindWildcardDefaultHostNetwork"] == false).then(|| (WILDCARD.to_owned(), false.into())),
+        );
+    }
+    // Nomad has no file sources.
+    config.client.artifact.disable_file_sources = true;
+    config.closed_defaults(&Written::of(file)).into_iter().map(|closed| closed.to_string())
 }
 
 /// Those who trust Nomad's keys, by the agent's settings.

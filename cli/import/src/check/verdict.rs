@@ -16,6 +16,16 @@ enum Weight {
 const HEADINGS: [(Weight, &str); 3] =
     [(Weight::Stops, "Would not work"), (Weight::Unread, "Not read"), (Weight::Differs, "Good to know")];
 
+/// What the verdict is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Question {
+    /// From Nomad to Drover.
+    #[default]
+    Switch,
+    /// From the previous release to this one.
+    Upgrade,
+}
+
 /// A fact, followed by what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Finding {
@@ -42,6 +52,7 @@ impl Finding {
 
 #[derive(Default)]
 pub(crate) struct Verdict {
+    question: Question,
     /// How many agents, nodes and jobs were read.
     read: BTreeMap<&'static str, usize>,
     /// The names of those that share a finding, because a thousand nodes have the same configuration.
@@ -49,6 +60,10 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
+    pub(super) fn about(question: Question) -> Verdict {
+        Verdict { question, ..Verdict::default() }
+    }
+
     /// Counts one agent, node or job as read.
     pub(super) fn count(&mut self, noun: &'static str) {
         *self.read.entry(noun).or_default() += 1;
@@ -63,10 +78,17 @@ impl Verdict {
 
     /// The command's exit status, and the answer in words.
     pub(crate) fn answer(&self) -> (u8, &'static str) {
-        match self.found.keys().map(|(_, finding)| finding.weight).min() {
-            Some(Weight::Stops) => (2, "This cluster cannot switch to Drover as it is."),
-            Some(Weight::Unread) => (3, "It is not known whether this cluster can switch to Drover."),
-            Some(Weight::Differs) | None => (0, "This cluster can switch to Drover."),
+        match (self.question, self.found.keys().map(|(_, finding)| finding.weight).min()) {
+            (Question::Switch, Some(Weight::Stops)) => (2, "This cluster cannot switch to Drover as it is."),
+            (Question::Switch, Some(Weight::Unread)) => {
+                (3, "It is not known whether this cluster can switch to Drover.")
+            }
+            (Question::Switch, _) => (0, "This cluster can switch to Drover."),
+            (Question::Upgrade, Some(Weight::Stops)) => {
+                (2, "Set the keys above before you restart an agent.")
+            }
+            (Question::Upgrade, Some(_)) => (0, "Go through the list above before you restart an agent."),
+            (Question::Upgrade, None) => (0, "None of them shows that the upgrade would affect it."),
         }
     }
 }
@@ -77,9 +99,17 @@ impl fmt::Display for Verdict {
             let found = self.found.iter().filter(|((_, finding), _)| finding.weight == weight);
             let lines = Vec::from_iter(found.map(|((noun, finding), names)| {
                 let all = Vec::from_iter(names.iter().map(String::as_str)).join(", ");
-                let subject = format!("{noun}{} {all}", plural(names.len()));
+                let subject = match *noun {
+                    "policy" if names.len() > 1 => format!("policies {all}"),
+                    noun => format!("{noun}{} {all}", plural(names.len())),
+                };
                 format!("* {}: {}", visible(subject.trim_end()), visible(&finding.text))
             }));
+            let heading = if (self.question, weight) == (Question::Upgrade, Weight::Differs) {
+                "May be affected"
+            } else {
+                heading
+            };
             if !lines.is_empty() {
                 write!(f, "{heading}:\n{}\n\n", lines.join("\n"))?;
             }
@@ -88,7 +118,8 @@ impl fmt::Display for Verdict {
             let count = self.read.get(noun).copied().unwrap_or(0);
             format!("{count} {noun}{}", plural(count))
         });
-        write!(f, "Read {agents}, {nodes} and {jobs}. {}", self.answer().1)
+        let agents = if self.question == Question::Switch { format!("{agents}, ") } else { String::new() };
+        write!(f, "Read {agents}{nodes} and {jobs}. {}", self.answer().1)
     }
 }
 
