@@ -26,9 +26,15 @@ pub(super) fn isolation(own: &Artifacts, hidden: Vec<PathBuf>) -> Result<Artifac
     let extra_paths = own.filesystem_isolation_extra_paths.iter().map(|text| text.parse());
     let wrong =
         |error| AgentError::Flag(format!("client.artifact.filesystem_isolation_extra_paths: {error}"));
+    if let Some(dir) = own.file_source_dirs.iter().find(|dir| !dir.starts_with('/')) {
+        return Err(AgentError::Flag(format!(
+            "client.artifact.file_source_dirs: {dir:?} is not an absolute path"
+        )));
+    }
+    let source_dirs = own.file_source_dirs.iter().filter(|_| !own.disable_file_sources);
     Ok(ArtifactIsolation {
         hidden,
-        disable_file_sources: own.disable_file_sources,
+        file_source_dirs: source_dirs.map(PathBuf::from).collect(),
         disable_filesystem_isolation: own.disable_filesystem_isolation,
         extra_paths: extra_paths.collect::<Result<_, _>>().map_err(wrong)?,
         memory_bytes: size("memory_limit", &own.memory_limit)?,

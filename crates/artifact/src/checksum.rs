@@ -9,20 +9,26 @@ use digest_io::IoWrapper;
 use sha2::Digest;
 use sha2::digest::Update;
 
-use crate::request::{Mode, Request};
-use crate::source::{self, Source};
-use crate::{FetchError, http};
+use crate::hidden::Hidden;
+use crate::request::{Limits, Mode, Request};
+use crate::source::{self, Kind, Source};
+use crate::{FetchError, copy, http};
 
 /// Longest list of checksums, bytes.
 const LIST_MAX: u64 = 4 << 20;
 
-pub(crate) fn check(file: &Path, source: &Source, request: &Request) -> Result<(), FetchError> {
+pub(crate) fn check(
+    file: &Path,
+    source: &Source,
+    request: &Request,
+    hidden: &Hidden,
+) -> Result<(), FetchError> {
     let asked = source.option("checksum");
     if asked.is_empty() {
         return Ok(());
     }
     let asked = match asked.strip_prefix("file:") {
-        Some(address) => from_list(address, source, request)?,
+        Some(address) => from_list(address, source, request, hidden)?,
         None => asked.to_owned(),
     };
     let (kind, expected) = asked.split_once(':').unwrap_or_else(|| (kind_by_length(&asked), &asked));
@@ -60,10 +66,19 @@ fn digest<D: Digest + Update>(path: &Path) -> io::Result<String> {
 }
 
 /// Finds the file's entry in a checksum list. A list with a single entry always matches.
-fn from_list(address: &str, source: &Source, request: &Request) -> Result<String, FetchError> {
+fn from_list(
+    address: &str,
+    source: &Source,
+    request: &Request,
+    hidden: &Hidden,
+) -> Result<String, FetchError> {
     let list = source::read(address, &Default::default(), Mode::Any)?;
     let path = request.scratch.join("checksums");
-    http::save(request, list.url, &path, LIST_MAX.min(request.limits.download_bytes))?;
+    let download_bytes = LIST_MAX.min(request.limits.download_bytes);
+    match list.kind {
+        Kind::File => copy::one_file(&list, hidden, Limits { download_bytes, ..request.limits }, &path)?,
+        _ => http::save(request, list.url, &path, download_bytes)?,
+    }
     let text = std::fs::read_to_string(&path)?;
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     // The list has the server's name of the file, which the option `filename` does not change.

@@ -6,7 +6,7 @@ use std::fs::{self, File, Permissions};
 use std::io::{self, Read};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use reach::{Found, Unreached};
 
@@ -32,11 +32,7 @@ pub(crate) fn from_machine(
     source: &Source,
     hidden: &Hidden,
 ) -> Result<Fetched, FetchError> {
-    let path = source.url.to_file_path().map_err(|()| FetchError::new("a file URL needs a path"))?;
-    let found = reach::find(&path, hidden).map_err(|error| match error {
-        Unreached::Hidden => Refusal::Hidden(path.clone()).into(),
-        Unreached::Failed(error) => cannot_read(&path, error),
-    })?;
+    let (found, path) = find(source, hidden)?;
     let left = request.limits;
     let mut copy = Copy { hidden, left, entries_left: left.unpacked_files.saturating_mul(ENTRIES_PER_FILE) };
     if found.metadata.is_dir() {
@@ -47,6 +43,22 @@ pub(crate) fn from_machine(
     let file = request.scratch.join("file");
     copy.file(&found, &path, &file)?;
     Ok(Fetched::File(file))
+}
+
+/// Copies a source that must be one regular file.
+pub(crate) fn one_file(source: &Source, hidden: &Hidden, left: Limits, to: &Path) -> Result<(), FetchError> {
+    let (found, path) = find(source, hidden)?;
+    Copy { hidden, left, entries_left: 0 }.file(&found, &path, to)
+}
+
+fn find(source: &Source, hidden: &Hidden) -> Result<(Found, PathBuf), FetchError> {
+    let path = source.url.to_file_path().map_err(|()| FetchError::new("a file URL needs a path"))?;
+    match reach::find(&path, hidden) {
+        Ok(found) => Ok((found, path)),
+        Err(Unreached::Hidden) => Err(Refusal::Hidden(path).into()),
+        Err(Unreached::Unlisted) => Err(Refusal::Unlisted(path).into()),
+        Err(Unreached::Failed(error)) => Err(cannot_read(&path, error)),
+    }
 }
 
 impl Copy<'_> {
@@ -84,7 +96,7 @@ impl Copy<'_> {
                     self.directory(&found, &source, &target, depth + 1)?
                 }
                 Ok(found) if found.metadata.is_file() => self.file(&found, &source, &target)?,
-                // Skip sockets, devices, dangling links and whatever is hidden.
+                // Skip sockets, devices, dangling links, and whatever is hidden or lies outside of the listed directories.
                 _ => {}
             }
         }

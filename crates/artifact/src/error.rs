@@ -20,14 +20,21 @@ pub(crate) enum FetchError {
 /// What Drover does not do for a job.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Refusal {
-    #[error("file sources are turned off on this node by client.artifact.disable_file_sources")]
+    #[error("file sources are off on this node; client.artifact.file_source_dirs lists directories for them")]
     FileSourcesOff,
+    #[error(
+        "cannot read {0}: it leads to none of the directories in this node's client.artifact.file_source_dirs"
+    )]
+    Unlisted(PathBuf),
     #[error(
         "cannot read {0}: a file source may not lead into /proc, /sys, /dev or the agent's own directories and \
          configuration"
     )]
     Hidden(PathBuf),
-    #[error("git does not fetch from a path of the node; serve the repository, or use a file source")]
+    #[error(
+        "git does not fetch from a path of the node; serve the repository, or use a file source in \
+         client.artifact.file_source_dirs"
+    )]
     LocalRepository,
     #[error(
         "mode = \"dir\" needs an archive, because HTTP cannot list a directory; leave mode out for a single file"

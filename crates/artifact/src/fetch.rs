@@ -20,7 +20,7 @@ use crate::source::{self, Kind, Source};
 pub(crate) fn fetch(order: &Order) -> Result<(), FetchError> {
     let request = &order.request;
     let source = source::read(&request.source, &request.options, request.mode)?;
-    if source.kind == Kind::File && order.isolation.disable_file_sources {
+    if source.kind == Kind::File && order.isolation.file_source_dirs.is_empty() {
         return Err(Refusal::FileSourcesOff.into());
     }
     let destination = Destination::of(request)?;

@@ -1,4 +1,4 @@
-//! The paths of the machine that no source may read.
+//! The paths of the machine that no source may read, and the directories that a `file` source may.
 
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
@@ -13,6 +13,8 @@ pub(crate) struct Hidden {
     paths: Vec<PathBuf>,
     /// Device and inode, which are the same under every name.
     identities: Vec<(u64, u64)>,
+    /// The same of the directories for `file` sources.
+    source_dirs: Vec<(u64, u64)>,
 }
 
 impl Hidden {
@@ -23,8 +25,16 @@ impl Hidden {
         let named = order.isolation.hidden.iter().map(PathBuf::as_path);
         let all = SYSTEM.iter().map(Path::new).chain(own).chain(named);
         let paths: Vec<PathBuf> = all.filter_map(|path| path.canonicalize().ok()).collect();
-        let found = paths.iter().filter_map(|path| fs::metadata(path).ok());
-        Hidden { identities: found.map(|found| (found.dev(), found.ino())).collect(), paths }
+        Hidden {
+            identities: identities(&paths),
+            source_dirs: identities(&order.isolation.file_source_dirs),
+            paths,
+        }
+    }
+
+    /// Whether this is one of the directories for `file` sources itself.
+    pub(crate) fn is_source_dir(&self, found: &Metadata) -> bool {
+        self.source_dirs.contains(&(found.dev(), found.ino()))
     }
 
     /// Whether this is one of the hidden files or directories itself.
@@ -41,4 +51,9 @@ impl Hidden {
     pub(crate) fn lies_beneath(&self, path: &Path) -> bool {
         self.paths.iter().any(|hidden| hidden.starts_with(path))
     }
+}
+
+fn identities(paths: &[PathBuf]) -> Vec<(u64, u64)> {
+    let found = paths.iter().filter_map(|path| fs::metadata(path).ok());
+    found.map(|found| (found.dev(), found.ino())).collect()
 }

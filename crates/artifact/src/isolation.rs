@@ -12,8 +12,8 @@ pub struct Isolation {
     /// Absolute paths of the agent's directories and configuration files, which no source may read. `/proc`, `/sys`,
     /// `/dev` and the directory that holds the allocations are hidden in any case. A missing path is ignored.
     pub hidden: Vec<PathBuf>,
-    /// Refuses every `file` source.
-    pub disable_file_sources: bool,
+    /// Absolute paths of the only directories from which a `file` source may copy. A missing one is ignored.
+    pub file_source_dirs: Vec<PathBuf>,
     /// Turns Landlock off. Everything else still holds.
     pub disable_filesystem_isolation: bool,
     /// Further paths that Landlock allows. They do not open a hidden path to a `file` source.
@@ -38,7 +38,7 @@ impl Default for Isolation {
     fn default() -> Self {
         Isolation {
             hidden: Vec::new(),
-            disable_file_sources: false,
+            file_source_dirs: Vec::new(),
             disable_filesystem_isolation: false,
             extra_paths: Vec::new(),
             memory_bytes: 512 << 20,

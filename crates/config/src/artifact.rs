@@ -39,7 +39,11 @@ pub struct Artifacts {
     pub disable_filesystem_isolation: bool,
     /// Further paths that Landlock allows downloads, such as `d:rx:/srv/tools` or `f:r:/srv/ca.pem`.
     pub filesystem_isolation_extra_paths: Vec<String>,
-    /// Refuses every `file` source.
+    /// Absolute paths of the directories from which every job's `file` sources may copy. Without any, such sources are
+    /// refused.
+    #[serde(skip_serializing)]
+    pub file_source_dirs: Vec<String>,
+    /// Refuses every `file` source, whatever `file_source_dirs` lists.
     #[serde(skip_serializing)]
     pub disable_file_sources: bool,
     /// Most memory for downloading and unpacking one artifact.
@@ -71,6 +75,7 @@ impl Default for Artifacts {
             disable_artifact_inspection: false,
             disable_filesystem_isolation: false,
             filesystem_isolation_extra_paths: Vec::new(),
+            file_source_dirs: Vec::new(),
             disable_file_sources: false,
             memory_limit: "512MiB".to_owned(),
             git_memory_limit: "2GiB".to_owned(),

@@ -138,12 +138,16 @@ fn cut_power(site: &mut Site, allocs: &[&String]) {
 
 #[tokio::test]
 async fn after_a_reboot_only_what_is_still_wanted_starts_and_gets_its_secrets_again() {
-    let mut site = Site::start(1).await;
+    let mut site = Site::start(0).await;
     let source = tempfile::Builder::new()
         .permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
         .tempfile()
         .unwrap();
     fs::write(&source, "key").unwrap();
+    site.cluster
+        .add_client(&format!("artifact {{ file_source_dirs = [{:?}] }}\n", std::env::temp_dir()))
+        .unwrap();
+    site.cluster.await_ready_nodes(1).await.unwrap();
     let artifact = |to: &str| {
         block(
             "artifact",

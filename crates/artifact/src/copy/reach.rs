@@ -1,4 +1,5 @@
-//! Resolves a path of the machine one name at a time, and stops at whatever is hidden.
+//! Resolves a path of the machine one name at a time, stops at whatever is hidden, and refuses an end outside
+//! of the directories for `file` sources.
 //!
 //! The kernel's own resolution would pass through `/proc/PID/root` without a trace in the result, and a check of the
 //! path before opening it would race with a task that changes a link.
@@ -29,6 +30,7 @@ pub(super) struct Found {
 
 pub(super) enum Unreached {
     Hidden,
+    Unlisted,
     Failed(io::Error),
 }
 
@@ -40,6 +42,16 @@ impl<E: Into<io::Error>> From<E> for Unreached {
 
 /// `path` is absolute.
 pub(super) fn find(path: &Path, hidden: &Hidden) -> Result<Found, Unreached> {
+    let mut has_entered = false;
+    match walk(path, hidden, &mut has_entered) {
+        // The error would tell a job which other files the machine has.
+        Err(Unreached::Failed(_)) if !has_entered => Err(Unreached::Unlisted),
+        outcome => outcome,
+    }
+}
+
+/// `has_entered` becomes true when the path passes a directory for `file` sources.
+fn walk(path: &Path, hidden: &Hidden, has_entered: &mut bool) -> Result<Found, Unreached> {
     let root = || open("/", LOOK, Mode::empty()).map(File::from);
     let (mut parent, mut links) = (root()?, 0);
     let mut ahead = reversed(path);
@@ -54,6 +66,7 @@ pub(super) fn find(path: &Path, hidden: &Hidden) -> Result<Found, Unreached> {
         if hidden.is(&metadata) || describes_kernel(&next)? {
             return Err(Unreached::Hidden);
         }
+        *has_entered |= hidden.is_source_dir(&metadata);
         if metadata.is_symlink() {
             links += 1;
             if links > LINKS_MAX {
@@ -62,10 +75,28 @@ pub(super) fn find(path: &Path, hidden: &Hidden) -> Result<Found, Unreached> {
             let target = readlinkat(&next, "", Vec::new())?;
             ahead.extend(reversed(Path::new(OsStr::from_bytes(target.as_bytes()))));
         } else if ahead.is_empty() {
-            return Ok(Found { metadata, parent, name });
+            let is_listed = lies_in_source_dir(if metadata.is_dir() { &next } else { &parent }, hidden)?;
+            return if is_listed { Ok(Found { metadata, parent, name }) } else { Err(Unreached::Unlisted) };
         } else {
             parent = next;
         }
+    }
+}
+
+/// Asks the directory for its parents, because the names that have led to it may have been links, or may have moved.
+fn lies_in_source_dir(dir: &File, hidden: &Hidden) -> io::Result<bool> {
+    let (mut dir, mut below) = (dir.try_clone()?, None);
+    loop {
+        let metadata = dir.metadata()?;
+        if hidden.is_source_dir(&metadata) {
+            return Ok(true);
+        }
+        // The root is its own parent.
+        let identity = (metadata.dev(), metadata.ino());
+        if below.replace(identity) == Some(identity) {
+            return Ok(false);
+        }
+        dir = File::from(openat(&dir, "..", LOOK, Mode::empty())?);
     }
 }
 

@@ -50,9 +50,10 @@ pub(super) fn of(assignment: &Assignment, hidden: &Hidden) -> Result<RulesetCrea
         Kind::Git => {
             PROGRAMS.map(PathBuf::from).into_iter().chain(search_path()).for_each(|dir| allow(&dir, "rx"))
         }
-        // The source's links may lead anywhere.
-        Kind::File => allow(Path::new("/"), "r"),
-        Kind::Http | Kind::S3 | Kind::Gcs => {}
+        // A download's list of checksums may be a file.
+        Kind::File | Kind::Http | Kind::S3 | Kind::Gcs => {
+            assignment.order.isolation.file_source_dirs.iter().for_each(|dir| allow(dir, "r"))
+        }
     }
     let ruleset =
         Ruleset::default().handle_access(AccessFs::from_all(VERSION))?.scope(Scope::from_all(VERSION))?;

@@ -23,7 +23,7 @@ pub(super) fn produce(assignment: &Assignment, hidden: &Hidden) -> Result<Produc
     let (path, form) = match download(request, source, &assignment.order.isolation, hidden)? {
         Fetched::Tree(tree) => from_tree(&tree, source)?,
         Fetched::File(file) => {
-            checksum::check(&file, source, request)?;
+            checksum::check(&file, source, request, hidden)?;
             from_file(
                 file,
                 source,

@@ -90,12 +90,43 @@ fn links_cannot_multiply_a_directory() {
 }
 
 #[test]
-fn the_operator_turns_file_sources_off() {
+fn file_sources_are_off_without_a_listed_directory() {
     let node = Node::new();
     let file = node.write("public/a", "a", 0o644).display().to_string();
-    for source in [format!("file://{file}"), format!("file::{file}"), file] {
+    for source in [format!("file://{file}"), format!("file::{file}"), format!("git::file://{file}"), file] {
         let mut order = node.order(source, "t/local");
-        order.isolation.disable_file_sources = true;
-        assert_fails(fetch(&order), "client.artifact.disable_file_sources");
+        order.isolation.file_source_dirs.clear();
+        assert_fails(fetch(&order), "client.artifact.file_source_dirs");
+    }
+}
+
+#[test]
+fn nothing_leads_out_of_a_listed_directory() {
+    let node = Node::new();
+    let secret = node.write("public/listed-not/dump", "canary", 0o644);
+    node.write("public/listed/a", "a", 0o644);
+    node.write("public/listed/sums", "0cc175b9c0f1b6a831c399e269772661  a", 0o644);
+    let listed = node.path("public/listed");
+    for (name, target) in [("out", secret.as_path()), ("up", Path::new("..")), ("inner", Path::new("a"))] {
+        symlink(target, listed.join(name)).unwrap();
+    }
+    // The operator's own path may have a link.
+    symlink(&listed, node.path("public/alias")).unwrap();
+    for without_landlock in [false, true] {
+        let get = |rest: &str| {
+            let mut order = node.order(format!("file://{}/{rest}", listed.display()), "t/local");
+            order.isolation.file_source_dirs = vec![node.path("public/alias")];
+            order.isolation.disable_filesystem_isolation = without_landlock;
+            fetch(&order)
+        };
+        let with_sums = |path: &Path| format!("a?checksum=file:{}", path.display());
+        let ways =
+            ["out", "up", "up/listed-not/dump", "../listed-not/dump", "..%2Flisted-not%2Fdump", "../missing"];
+        for way in ways.map(str::to_owned).into_iter().chain([with_sums(&secret)]) {
+            assert_fails(get(&way), "client.artifact.file_source_dirs");
+        }
+        get(&with_sums(&listed.join("sums"))).unwrap();
+        get("").unwrap();
+        assert_eq!(names(&node.root.join("t/local")), ["a", "inner", "sums"]);
     }
 }

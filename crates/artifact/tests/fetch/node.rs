@@ -83,7 +83,11 @@ impl Node {
         };
         Order {
             request,
-            isolation: Isolation { ssh_dir: Some(self.path("data/ssh")), ..Isolation::default() },
+            isolation: Isolation {
+                ssh_dir: Some(self.path("data/ssh")),
+                file_source_dirs: vec![self.dir.path().to_owned()],
+                ..Isolation::default()
+            },
         }
     }
 }
