@@ -20,7 +20,9 @@ pub(crate) fn podman_socket() -> Option<String> {
 }
 
 fn podman_settings() -> Option<DockerSettings> {
-    let plugins = json!({"podman": {"config": {"socket_path": podman_socket()?}}});
+    let plugins = json!({"podman": {"config": {
+        "socket_path": podman_socket()?, "allow_privileged": true, "allow_caps": ["all"], "volumes": {"enabled": true},
+    }}});
     DockerSettings::of_podman(&serde_json::from_value(plugins).unwrap()).unwrap()
 }
 

@@ -135,12 +135,14 @@ fn extras(reader: &ConfigReader) -> Result<Extras, ConfigError> {
 }
 
 fn image(reader: &ConfigReader) -> Result<String, ConfigError> {
-    let text = reader.required_text("image")?;
+    let written = reader.required_text("image")?;
+    let text = written.strip_prefix("docker://").unwrap_or(&written);
+    // Podman would give the archive's image its names, which may be those of another job's.
     if text.starts_with("oci-archive:") || text.starts_with("docker-archive:") {
         return Err(reader
             .invalid("image", "archives are not supported; load the image with `podman load` and name it"));
     }
-    Ok(text.strip_prefix("docker://").unwrap_or(&text).to_owned())
+    Ok(text.to_owned())
 }
 
 fn security(reader: &ConfigReader) -> Result<Vec<String>, ConfigError> {

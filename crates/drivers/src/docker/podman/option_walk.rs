@@ -77,7 +77,8 @@ fn description(task: &TaskConfig, plugin: Value) -> String {
 
 #[test]
 fn every_option_of_podman_is_in_force_or_warned_about() {
-    walk(NAME, &json!({"image": "box:1"}), &cases(CASES), |task| description(task, json!({})));
+    let open = json!({"allow_privileged": true, "allow_caps": ["all"], "volumes": {"enabled": true}});
+    walk(NAME, &json!({"image": "box:1"}), &cases(CASES), |task| description(task, open.clone()));
 }
 
 #[test]
@@ -87,6 +88,9 @@ fn wrong_and_forbidden_options_are_named() {
         ("init_path", json!("/i"), "podman: option \"init_path\" is not supported"),
         ("args", json!("a"), "podman: option \"args\" has to be a list of strings"),
         ("image", json!("oci-archive:a.tar"), "archives are not supported"),
+        ("image", json!("docker://docker-archive:a.tar"), "archives are not supported"),
+        ("ipc_mode", json!("host"), "needs allow_privileged"),
+        ("userns", json!("host"), "needs allow_privileged"),
         ("shm_size", json!("99999999999g"), "is not a size"),
         ("devices", json!(["/dev/a:b:c:d"]), "is not of the form"),
         ("devices", json!(["a.com/b=c"]), "needs allow_privileged"),
@@ -102,9 +106,7 @@ fn wrong_and_forbidden_options_are_named() {
             dirs: workdir::AllocDir::at("/a/1".into()).task("t"),
             ..TaskConfig::default()
         };
-        let strict =
-            json!({"allow_privileged": false, "allow_caps": ["chown"], "volumes": {"enabled": false}});
-        let told = description(&task, strict);
+        let told = description(&task, json!({}));
         assert!(told.contains(said), "{told}");
     }
 }

@@ -1,4 +1,4 @@
-//! The operator's `plugin "nomad-driver-podman"` block, with the keys and defaults of Nomad's plugin.
+//! The operator's `plugin "nomad-driver-podman"` block, with the keys of Nomad's plugin and the limits of Docker's.
 
 use std::collections::BTreeMap;
 
@@ -36,12 +36,10 @@ impl Settings {
         };
         let at = format!("plugin {name:?}");
         let reader = ConfigReader::open(&at, &plugin.config, KEYS, &[])?;
-        // Nomad's plugin restricts no task, and jobs that were written for it count on that.
         let mut settings = Settings {
             is_podman: true,
-            allow_privileged: reader.optional_flag("allow_privileged")?.unwrap_or(true),
-            allow_caps: if reader.has("allow_caps") { allowed(&reader)? } else { vec!["all".to_owned()] },
-            volumes: true,
+            allow_privileged: reader.flag("allow_privileged")?,
+            allow_caps: allowed(&reader)?,
             image_gc: false,
             extra_labels: reader.texts("extra_labels")?,
             collect_logs: !reader.flag("disable_log_collection")?,
@@ -55,7 +53,7 @@ impl Settings {
             (settings.auth_file, settings.auth_helper) = (auth.text("config")?, auth.text("helper")?);
         }
         if let Some(volumes) = reader.block("volumes", &["enabled", "selinuxlabel"])? {
-            settings.volumes = volumes.optional_flag("enabled")?.unwrap_or(true);
+            settings.volumes = volumes.flag("enabled")?;
             settings.selinux_label =
                 volumes.has("selinuxlabel").then(|| volumes.text("selinuxlabel")).transpose()?;
         }
@@ -122,11 +120,12 @@ mod tests {
     }
 
     #[test]
-    fn the_block_has_the_defaults_and_spellings_of_nomads_plugin() {
+    fn the_block_has_dockers_limits_and_the_spellings_of_nomads_plugin() {
         assert!(Settings::of_podman(&BTreeMap::new()).unwrap().is_none());
         let usual =
             read(json!({"socket_path": "unix://run/p.sock", "volumes": {"selinuxlabel": "z"}})).unwrap();
-        assert!(usual.volumes && usual.allow_privileged && usual.warnings.is_empty());
+        assert!(!usual.volumes && !usual.allow_privileged && usual.warnings.is_empty());
+        assert_eq!(usual.allow_caps, Settings::default().allow_caps);
         assert_eq!((usual.socket.as_str(), usual.selinux_label.as_deref()), ("/run/p.sock", Some("z")));
         let sockets = json!([{"name": "app", "socket_path": "unix:///a"}, {"name": "default", "socket_path": "unix:///b"}]);
         let several = read(json!({"socket": sockets, "recover_stopped": true})).unwrap();
