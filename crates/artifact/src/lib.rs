@@ -27,6 +27,7 @@ use error::FetchError;
 pub use isolation::{ExtraPath, InvalidExtraPath, Isolation};
 pub use request::{Limits, Mode, Order, Request};
 use rustix::process::umask;
+pub use unpack::decompressed;
 
 /// Longest order, bytes.
 const ORDER_MAX: u64 = 16 << 20;

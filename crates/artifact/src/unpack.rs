@@ -8,7 +8,7 @@ mod zip_entries;
 mod zstd_frames;
 
 use std::fs::File;
-use std::io::{BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 pub(crate) use budget::Budget;
@@ -105,23 +105,40 @@ pub(crate) fn unpack(
 
 /// Opens a compressed file for reading.
 fn open(path: &Path, compression: Compression, budget: &Budget) -> Result<Box<dyn Read>, FetchError> {
-    let file = BufReader::new(File::open(path)?);
+    Ok(decoder(BufReader::new(File::open(path)?), compression, budget.memory_bytes)?)
+}
+
+/// Reads a file that its first bytes may show to be compressed, with at most `memory_bytes` for the decoder.
+///
+/// # Errors
+/// The file cannot be read, or its first frame is damaged or needs more memory.
+pub fn decompressed(file: File, memory_bytes: u64) -> io::Result<Box<dyn Read>> {
+    let mut file = BufReader::new(file);
+    let compression = match file.fill_buf()? {
+        [0x1f, 0x8b, ..] => Compression::Gzip,
+        [b'B', b'Z', b'h', ..] => Compression::Bzip2,
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => Compression::Xz,
+        [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => Compression::Zstd,
+        _ => Compression::None,
+    };
+    decoder(file, compression, memory_bytes)
+}
+
+fn decoder(file: BufReader<File>, compression: Compression, memory_bytes: u64) -> io::Result<Box<dyn Read>> {
     Ok(match compression {
         Compression::None => Box::new(file),
         Compression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(file)),
         Compression::Bzip2 => Box::new(bzip2::read::MultiBzDecoder::new(file)),
         Compression::Xz => {
-            let limit_kib = u32::try_from(budget.memory_bytes >> 10).unwrap_or(u32::MAX);
+            let limit_kib = u32::try_from(memory_bytes >> 10).unwrap_or(u32::MAX);
             Box::new(lzma_rust2::XzReader::new_mem_limit(file, true, limit_kib))
         }
-        Compression::Zstd => Box::new(zstd_frames::Frames::new(file, budget.memory_bytes)?),
+        Compression::Zstd => Box::new(zstd_frames::Frames::new(file, memory_bytes)?),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use std::io;
-
     use super::*;
     use crate::Limits;
 

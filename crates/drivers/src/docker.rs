@@ -19,7 +19,9 @@ mod exec_in_container;
 pub mod fingerprint;
 mod handle;
 mod hosts;
+mod image_archive;
 mod image_gc;
+mod image_load;
 mod image_pull;
 mod image_user;
 mod infra;
@@ -182,6 +184,12 @@ impl Docker {
             .map_err(|error| StartFailure::fatal(error.to_string()))
     }
 
+    /// The options with the image that the container is to have, which may take loading it.
+    async fn options_to_run(&self, task: &TaskConfig) -> Result<Options, StartFailure> {
+        let loaded = self.with_loaded_image(task, self.options_of(task)?).await;
+        loaded.map_err(|error| StartFailure::recoverable(error.to_string()))
+    }
+
     fn worded(&self, failure: StartFailure) -> StartFailure {
         StartFailure { message: self.settings.worded(failure.message), ..failure }
     }
@@ -208,12 +216,12 @@ impl Docker {
             report(progress, &warning);
         }
         let driver_options::docker::Pull { forced, archive, soft_fail, timeout_ns, login } = &options.pull;
+        if !archive.is_empty() {
+            return self.load(task, &options).await.map(drop).map_err(|error| failed(error.to_string()));
+        }
         self.collection.need(&options.image).await;
         let before = image_pull::find(&self.engine, &options.image).await.map_err(failed)?;
         let present = before.is_some();
-        if !archive.is_empty() {
-            return image_pull::load(&self.engine, task, archive).await.map_err(failed);
-        }
         // Nomad's plugin for Podman does not look for a newer `latest`.
         if present && !forced && (self.settings.is_podman || image_pull::parts(&options.image).1 != "latest")
         {
@@ -280,7 +288,7 @@ impl Driver for Docker {
 
     fn user_ids<'a>(&'a self, task: &'a TaskConfig) -> BoxFuture<'a, Result<Option<(u32, u32)>, String>> {
         async move {
-            let options = self.options_of(task).map_err(|failure| failure.message)?;
+            let options = self.options_to_run(task).await.map_err(|failure| failure.message)?;
             self.find_user(task, &options)
                 .await
                 .map_err(|error| self.settings.worded(engine::explain(&error)))

@@ -1,7 +1,6 @@
-//! Pulls and loads images. Tasks that need the same image share one pull.
+//! Pulls images. Tasks that need the same image share one pull.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -15,7 +14,6 @@ use tokio::sync::OnceCell;
 use super::create_request::some;
 use super::engine::{Engine, explain, status, with_retry};
 use super::pull_errors::advised;
-use crate::TaskConfig;
 
 type Outcome = Result<(), String>;
 /// Image name and credentials.
@@ -117,21 +115,6 @@ pub(super) async fn find(engine: &Engine, image: &str) -> Result<Option<String>,
         Err(error) if status(&error) == Some(404) => Ok(None),
         Err(error) => Err(explain(&error)),
     }
-}
-
-/// Loads the images of an archive in the task's `local` directory.
-pub(super) async fn load(engine: &Engine, task: &TaskConfig, archive: &str) -> Result<(), String> {
-    let failed = |error: std::io::Error| format!("cannot read the image archive {archive:?}: {error}");
-    let path = Path::new(&task.task).join("local").join(archive);
-    let file = task.dirs.alloc.open().and_then(|tree| tree.open_file(path)).map_err(failed)?;
-    let client = engine.long_poll_client().map_err(|error| explain(&error))?;
-    let chunks = tokio_util::io::ReaderStream::new(tokio::fs::File::from_std(file));
-    let options = bollard::query_parameters::ImportImageOptions::default();
-    let mut steps = Box::pin(client.import_image(options, bollard::body_try_stream(chunks), None));
-    while let Some(step) = steps.next().await {
-        step.map_err(|error| format!("cannot load the image archive {archive:?}: {}", explain(&error)))?;
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -40,7 +40,7 @@ fn is_name_taken(error: &bollard::errors::Error) -> bool {
 
 impl Docker {
     pub(super) async fn launch(&self, task: &TaskConfig) -> Result<Arc<Container>, StartFailure> {
-        let options = self.options_of(task)?;
+        let options = self.options_to_run(task).await?;
         let id = self.create(task, &options).await?;
         log_task!(trace, task, container = id, "container created");
         let engine = |error: bollard::errors::Error| explain(&error);
