@@ -75,6 +75,7 @@ pub(super) fn options(
         users: users(&client.options),
         driver_allowlist: list(["driver.allowlist", "driver.whitelist"]).unwrap_or_default(),
         driver_denylist: list(["driver.denylist", "driver.blacklist"]).unwrap_or_default(),
+        env_allowlist: client.options.get("env.allowlist").map(|list| names(list)).unwrap_or_default(),
         env_denylist: list(["env.denylist", "env.blacklist"])
             .unwrap_or_else(|| Options::default().env_denylist),
         exec: isolation(config, "exec")?.hiding(own_paths.clone()),

@@ -134,6 +134,8 @@ pub struct Options {
     pub driver_allowlist: Vec<String>,
     /// `driver.denylist`: drivers that the node does not offer.
     pub driver_denylist: Vec<String>,
+    /// `env.allowlist`: further variables of the agent for tasks of other drivers than `raw_exec`. A name may end in `*`.
+    pub env_allowlist: Vec<String>,
     /// `env.denylist`: variables of the agent that tasks and templates do not get. They never get `NOMAD_*` and
     /// `DROVER_*`.
     pub env_denylist: Vec<String>,
@@ -292,6 +294,7 @@ impl Default for Options {
             raw_exec: RawExecSettings::default(),
             driver_allowlist: Vec::new(),
             driver_denylist: Vec::new(),
+            env_allowlist: Vec::new(),
             env_denylist: ENV_DENYLIST.iter().map(|name| (*name).to_owned()).collect(),
             users: UserRules::default(),
             exec: ExecSettings::default(),

@@ -55,7 +55,7 @@ use crate::session::{Session, SessionTiming};
 use crate::task::config::ConfigInputs;
 use crate::task::consul_token::SharedSources;
 use crate::task::context::TaskContext;
-use crate::task::env::host_env;
+use crate::task::env::inherited::Inherited;
 use crate::task::hook::artifacts::ArtifactFetcher;
 
 pub(super) async fn begin(
@@ -234,7 +234,7 @@ async fn task_context(
         halts: Default::default(),
         inputs: Arc::new(ConfigInputs {
             node: Arc::clone(&node),
-            env: host_env(&options.env_denylist),
+            env: Inherited::of_agent(&options.env_allowlist, &options.env_denylist),
             cores: Default::default(),
             csi: Arc::new(Csi::open(&options.state_dir, Arc::clone(&node), cancel.clone())),
             consul: Arc::new(Ledger::open(&options.state_dir, &options.alloc_dir)),

@@ -1,6 +1,5 @@
 //! Builds a driver's `TaskConfig` from the job, interpolated for this node.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
@@ -10,6 +9,7 @@ use model::{Allocation, Node, Task};
 use workdir::TaskDirs;
 
 use super::csi_plugin::PluginSite;
+use super::env::inherited::Inherited;
 use super::interpolate::{Budget, Variables};
 use super::scope::Scope;
 use super::{ports, resolv_conf, volumes};
@@ -23,7 +23,7 @@ use crate::peers::vault::Vault;
 pub(crate) struct ConfigInputs {
     pub(crate) node: Arc<LiveNode>,
     /// The environment that tasks without an image inherit.
-    pub(crate) env: BTreeMap<String, String>,
+    pub(crate) env: Inherited,
     pub(crate) cores: Cores,
     pub(crate) csi: Arc<Csi>,
     pub(crate) consul: Arc<Ledger>,

@@ -1,5 +1,6 @@
 //! Builds a task's environment from the host's variables, the `NOMAD_*` variables and the job's `env` block.
 
+pub(crate) mod inherited;
 mod settle;
 
 use std::collections::BTreeMap;
@@ -13,25 +14,6 @@ use workdir::TaskDirs;
 use super::interpolate::{Budget, Variables};
 use super::ports::with_owners;
 use settle::{Waiting, settle};
-
-/// What systemd tells the agent. A task would take it for its own, and could speak to systemd for the agent.
-const OF_SYSTEMD: [&str; 6] =
-    ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID"];
-
-/// Environment of the agent's process, as tasks without isolation inherit it.
-pub(crate) fn host_env(denied: &[String]) -> BTreeMap<String, String> {
-    let inherited = |name: &str| {
-        !name.starts_with("NOMAD_")
-            && !name.starts_with("DROVER_")
-            && !OF_SYSTEMD.contains(&name)
-            && !denied.iter().any(|denied| denied == name)
-    };
-    let variables = std::env::vars_os().filter_map(|(name, value)| {
-        let pair = (name.into_string().ok()?, value.into_string().ok()?);
-        inherited(&pair.0).then_some(pair)
-    });
-    variables.inserted()
-}
 
 /// A part of a generated name: everything but letters, digits, `_` and `.` becomes `_`.
 fn clean(name: &str) -> String {
@@ -85,7 +67,7 @@ pub(crate) struct Place<'a> {
     pub(crate) inner_ip: &'a str,
 }
 
-/// The whole environment of a task, interpolated. `host`: the agent's own, which containers do not inherit.
+/// The whole environment of a task, interpolated. `host`: what it inherits from the agent, unless it is a container.
 pub(crate) fn task_env(
     host: &BTreeMap<String, String>,
     alloc: &Allocation,

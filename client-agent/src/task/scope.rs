@@ -33,7 +33,7 @@ impl Scope {
         let (node, secrets) = (inputs.node.now(), secret_blocks::values(site));
         let variables = Variables::of_node(&node, inputs.node.region(), budget).with_secrets(&secrets);
         let place = Place { variables, tokens: &tokens(inputs, site), dirs, root, inner_ip: &network.ip };
-        let mut env = task_env(&inputs.env, alloc, task, &place);
+        let mut env = task_env(inputs.env.by(&task.driver), alloc, task, &place);
         env.extend(
             alloc.resources.tasks.get(&task.name).and_then(|resources| visible_cards(&resources.devices)),
         );

@@ -51,6 +51,29 @@ async fn a_denied_variable_reaches_neither_task_nor_template() {
 }
 
 #[tokio::test]
+async fn an_isolated_task_and_its_template_get_only_listed_variables() {
+    if !require::require("root", nix::unistd::geteuid().is_root()) {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    // Cargo sets both variables for a test.
+    let mut printing = task("t", "exec", json!({"command": "/usr/bin/env"}));
+    printing.env.insert("COPY".into(), "${CARGO_MANIFEST_DIR}".into());
+    let embedded_tmpl = r#"RENDERED={{ env "CARGO_MANIFEST_DIR" }}"#.to_owned();
+    printing.templates =
+        vec![Template { embedded_tmpl, dest_path: "local/env".into(), envvars: true, ..Template::default() }]
+            .into();
+    let options = Options { env_allowlist: list(&["CARGO_PKG_N*"]), ..home.options(&server) };
+    let agent = start(options, Default::default()).await.unwrap();
+    let id = server.place(&batch("variables", vec![printing])).await;
+    server.until(id, ClientStatus::Complete).await;
+    let said = std::fs::read_to_string(home.allocs().join(format!("{id}/alloc/logs/t.stdout.0"))).unwrap();
+    assert!(said.contains("CARGO_PKG_NAME=client-agent") && said.contains("\nPATH="), "{said}");
+    assert!(!said.contains(&std::env::var("CARGO_MANIFEST_DIR").unwrap()), "{said}");
+    agent.shutdown().await;
+}
+
+#[tokio::test]
 async fn too_much_interpolation_fails_the_task_and_names_the_limit() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;

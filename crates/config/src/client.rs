@@ -40,8 +40,9 @@ pub struct Client {
     /// The cloud that the agent asks for [the node's attributes](clouds.md#attributes-of-nodes).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cloud: Option<NodeCloud>,
-    /// Lists with commas: `driver.allowlist` and `driver.denylist` say which drivers the node offers, `env.denylist` which
-    /// of the agent's variables tasks do not get, and `user.denylist` as whom the `user.checked_drivers` run nothing.
+    /// Lists with commas: `driver.allowlist` and `driver.denylist` say which drivers the node offers, `env.allowlist` and
+    /// `env.denylist` which of [the agent's variables](processes.md#environment-variables) tasks get, and `user.denylist` as
+    /// whom the `user.checked_drivers` run nothing.
     pub options: BTreeMap<String, String>,
     /// The interface whose addresses tasks get, or one IP address. Default: that of the default route.
     pub network_interface: String,

@@ -2,12 +2,13 @@
 
 use super::{Config, docker_options};
 
-const OPTIONS: [&str; 8] = [
+const OPTIONS: [&str; 9] = [
     "driver.allowlist",
     "driver.denylist",
     "driver.mock_driver.enable",
     "driver.raw_exec.enable",
     "drover.end_tasks_with_agent",
+    "env.allowlist",
     "env.denylist",
     "user.checked_drivers",
     "user.denylist",

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use driver_options::ConfigError;
-use driver_options::raw_exec::{Config, NAME, read};
+pub use driver_options::raw_exec::NAME;
+use driver_options::raw_exec::{Config, read};
 use serde_json::Value;
 use sorting::Inserted;
 use supervisor::cgroups::Cgroups;
