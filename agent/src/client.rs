@@ -80,7 +80,7 @@ pub(super) fn options(
             .unwrap_or_else(|| Options::default().env_denylist),
         exec: isolation(config, "exec")?.hiding(own_paths.clone()),
         java: JavaOptions { enabled: true, isolation: isolation(config, "java")?.hiding(own_paths.clone()) },
-        qemu: QemuOptions { enabled: true, settings: log_errors(QemuSettings::read(&own(config, "qemu"))) },
+        qemu: qemu(config),
         cgroup_parent: client.cgroup_parent.clone(),
         task_log_group: log_group(client)?,
         remote_exec: !client.disable_remote_exec,
@@ -121,8 +121,7 @@ pub fn network_options(config: &Config) -> Result<Options, AgentError> {
         bridge_network: BridgeNetwork {
             name: client.bridge_network_name.clone(),
             subnet: client.bridge_network_subnet.clone(),
-            ports_on_every_address: client.bind_wildcard_default_host_network
-                && client.host_network.is_empty(),
+            ports_on_every_address: ports_on_every_address(config),
         },
         cni: cni(client),
         docker: docker(config)?,
@@ -130,8 +129,28 @@ pub fn network_options(config: &Config) -> Result<Options, AgentError> {
         dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
         probes_networks: client.probe_networks,
         guards_private_ports: client.guard_private_ports,
+        trusted_networks: Vec::new(),
+        closed_metadata: if client.allow_cloud_metadata {
+            Vec::new()
+        } else {
+            client_agent::CLOUD_METADATA.into()
+        },
+        reserves_listening_ports: client.reserve_listening_ports,
         ..Options::default()
     })
+}
+
+/// An operator who has chosen the tasks' address, or `-dev`, does not expect their ports on the other addresses.
+fn ports_on_every_address(config: &Config) -> bool {
+    let client = &config.client;
+    let has_chosen = config.dev_mode || !client.network_interface.is_empty();
+    client.bind_wildcard_default_host_network.unwrap_or(!has_chosen) && client.host_network.is_empty()
+}
+
+/// A job chooses QEMU's arguments, and reaches the whole machine with them. So only a `plugin` block enables the driver.
+fn qemu(config: &Config) -> QemuOptions {
+    let settings = log_errors(QemuSettings::read(&own(config, "qemu")));
+    QemuOptions { enabled: config.plugin.contains_key("qemu"), settings }
 }
 
 /// The directory that is `set`, or else the one with this name in the data directory.
@@ -420,6 +439,38 @@ mod tests {
         config.client.enabled = true;
         config.client.task_rlimits.insert("files".to_owned(), "1".to_owned());
         assert!(client_errors(&config).concat().contains("task_rlimits has no limit \"files\""));
+    }
+
+    #[test]
+    fn qemu_needs_its_block() {
+        let mut config = Config::default();
+        assert!(!qemu(&config).enabled);
+        config.plugin.insert("qemu".to_owned(), Plugin::default());
+        assert!(qemu(&config).enabled);
+    }
+
+    #[test]
+    fn a_chosen_address_is_the_only_one_of_a_bridges_port() {
+        for (interface, dev_mode, key, expected) in [
+            ("", false, None, true),
+            ("eth0", false, None, false),
+            ("", true, None, false),
+            ("eth0", true, Some(true), true),
+            ("", false, Some(false), false),
+        ] {
+            let mut config = Config::default();
+            (config.dev_mode, config.client.bind_wildcard_default_host_network) = (dev_mode, key);
+            config.client.network_interface = interface.to_owned();
+            assert_eq!(ports_on_every_address(&config), expected, "{interface} {dev_mode} {key:?}");
+        }
+    }
+
+    #[test]
+    fn the_cloud_metadata_is_closed_unless_a_key_opens_it() {
+        let mut config = Config::default();
+        assert_eq!(network_options(&config).unwrap().closed_metadata, client_agent::CLOUD_METADATA);
+        config.client.allow_cloud_metadata = true;
+        assert!(network_options(&config).unwrap().closed_metadata.is_empty());
     }
 
     #[test]

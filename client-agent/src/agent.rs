@@ -266,6 +266,10 @@ impl Inner {
         if kill && let Err(error) = end_tasks::unmount_all(&self.allocs.alloc_dir) {
             tracing::warn!(%error, "cannot unmount the secrets directories");
         }
+        if kill {
+            let state_dir = self.options.borrow().state_dir.clone();
+            crate::alloc::guard::remove(&state_dir).await;
+        }
         if let Err(error) = self.responder.store.heal().await.and(self.responder.store.flush().await) {
             tracing::error!(%error, "cannot flush the client state");
         }

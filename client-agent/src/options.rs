@@ -1,10 +1,12 @@
 //! The client agent's settings. The caller reads them from configuration files and the environment.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use drivers::DriverSettings;
+use ipnet::IpNet;
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 
 pub use drivers::denied_users::UserRules;
@@ -123,8 +125,14 @@ pub struct Options {
     pub bridge_network: BridgeNetwork,
     /// Test the tasks' networks by sending packets.
     pub probes_networks: bool,
-    /// Keep the machines on the public link away from private ports.
+    /// Keep visitors away from private ports.
     pub guards_private_ports: bool,
+    /// Callers that reach private ports, besides private addresses and the cluster's machines.
+    pub trusted_networks: Vec<IpNet>,
+    /// The addresses of metadata services, which are closed to tasks with a network of their own but for DNS.
+    pub closed_metadata: Vec<IpAddr>,
+    /// Keep jobs off the ports on which the machine's other programs listen.
+    pub reserves_listening_ports: bool,
     /// `cluster init` or `join` has set the machine up for a cluster that others reach, so its network is there for tasks.
     pub owns_network: bool,
     /// Offer the `raw_exec` driver, which runs commands without any isolation.
@@ -289,6 +297,9 @@ impl Default for Options {
             bridge_network: BridgeNetwork::default(),
             probes_networks: false,
             guards_private_ports: false,
+            trusted_networks: Vec::new(),
+            closed_metadata: Vec::new(),
+            reserves_listening_ports: false,
             owns_network: false,
             raw_exec_enabled: false,
             raw_exec: RawExecSettings::default(),

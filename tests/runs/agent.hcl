@@ -19,3 +19,5 @@ client {
     "driver.allowlist"     = "raw_exec,java,qemu"
   }
 }
+
+plugin "qemu" {}

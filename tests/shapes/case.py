@@ -7,6 +7,7 @@ from pathlib import Path
 import addresses
 import firewalls
 import links
+import mesh_ports
 import private_ports
 import rig
 from cluster import Cluster
@@ -14,7 +15,7 @@ from rig.fleet import root_for
 from rig.machines import isolate
 from rig.shape import Shape
 
-MODULES = (addresses, firewalls, links, private_ports)
+MODULES = (addresses, firewalls, links, mesh_ports, private_ports)
 CASES = {
     f"{test.__name__}@{names}": (test, Shape.parse(names))
     for module in MODULES

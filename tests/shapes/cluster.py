@@ -97,16 +97,29 @@ class Cluster:
         return self.members[0].drover(*words, stdin=stdin)
 
     def web(
-        self, name: str, host: Host, port: int, driver: str = "", mode: str = "", public: bool = False, site: str = ""
+        self,
+        name: str,
+        host: Host,
+        port: int,
+        driver: str = "",
+        mode: str = "",
+        public: bool = False,
+        site: str = "",
+        everywhere: bool = False,
     ) -> None:
-        """Runs a job whose page is its name. By default it is in a bridge: its engine's, or else that of CNI."""
+        """Runs a job whose page is its name. By default it is in a bridge: its engine's, or else that of CNI.
+
+        In the machine's network it listens on its port's address, or `everywhere`.
+        """
         driver = driver or self.driver
         mode = mode or ("bridge" if driver == "exec" else "host")
         values = {"name": name, "node": host.name, "port": port, "driver": driver, "mode": mode}
         values["network"] = 'host_network = "public"' if public else ""
         values["tags"] = json.dumps([f"https={site}"] if site else [])
         values["config"] = "" if driver == "exec" else f'image = "{IMAGE}"\nports = ["http"]'
-        values["listen"] = "$NOMAD_ADDR_http" if (driver, mode) == ("exec", "host") else port
+        if everywhere and driver != "exec":
+            values["config"] += '\nnetwork_mode = "host"'
+        values["listen"] = "$NOMAD_ADDR_http" if (driver, mode) == ("exec", "host") and not everywhere else port
         self.drover("job", "run", "-detach", "-", stdin=WEB % values)
 
     def inside(self, job: str, *words: str) -> str:

@@ -1,7 +1,5 @@
 //! Stops the tasks that a stopped agent has left running, for when the node itself is being removed.
 
-use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use drivers::docker::{Docker, EndNodeError};
@@ -10,7 +8,9 @@ use workdir::AllocDir;
 
 use super::StartError;
 use super::lock::take_lock;
+use crate::alloc::guard;
 use crate::node::identity;
+use crate::node::listeners::holders::has_isolated_task;
 use crate::options::DockerSettings;
 
 #[derive(Debug, thiserror::Error)]
@@ -56,21 +56,14 @@ pub async fn end_tasks(
             ended => ended.map_err(EndTasksError::Containers)?,
         }
     }
-    if !off.is_empty() && has_running_container(&roots) {
+    if !off.is_empty() && has_isolated_task(&roots) {
         return Err(EndTasksError::Stranded(off));
+    }
+    if let Ok(state_dir) = state_dir.canonicalize() {
+        guard::remove(&state_dir).await;
     }
     let failed = |source| StartError::Directory { path: alloc_dir.to_owned(), source };
     Ok(unmount_all(alloc_dir).map_err(failed)?)
-}
-
-/// Asks no engine: each container has its allocation's shared directory at `/alloc`.
-#[expect(clippy::disallowed_methods, reason = "it only compares inodes, and opens nothing")]
-fn has_running_container(roots: &[AllocDir]) -> bool {
-    let inode =
-        |root: &Path| fs::symlink_metadata(root.join("alloc")).ok().map(|found| (found.dev(), found.ino()));
-    let shared = Vec::from_iter(roots.iter().filter_map(|root| inode(root.path())));
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    processes.filter_map(|process| inode(&process.path().join("root"))).any(|found| shared.contains(&found))
 }
 
 /// Unmounts the file systems in all allocation directories. No task may be running. After a failure

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use drivers::network::Networks;
 use drivers::{Drivers, NodeFacts, supervised};
-use futures::FutureExt;
+use futures::future::{BoxFuture, FutureExt};
 use model::{DesiredStatus, NodeId};
 use parking_lot::Mutex;
 use proto::v1::ServerList;
@@ -19,7 +19,7 @@ use super::lock::take_lock;
 use super::{ClientAgent, Inner, StartError};
 use crate::alloc::context::AllocContext;
 use crate::alloc::network_probe::NetworkProbe;
-use crate::alloc::{allocations, disk_usage, gc, network_watch, oom_watch, public_link};
+use crate::alloc::{allocations, daemon_ports, disk_usage, gc, guard, network_watch, oom_watch};
 use crate::api::discovery;
 use crate::api::http::responder::Responder;
 use crate::api::metrics::ClientMetrics;
@@ -100,16 +100,13 @@ pub(super) async fn begin(
         tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(shipping).boxed());
     }
     let reloaded = watch::Sender::new(options.clone());
-    let watching = vital(
-        "addresses",
-        fingerprint::address_watch::watch(reloaded.subscribe(), Arc::clone(&allocs.tasks.node)),
-    );
-    tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
+    spawn_address_watchers(&reloaded, &allocs, &tracker);
     let cluster_id = std::mem::take(&mut restored.cluster_id);
     let allocations = match marks.has_moved() {
         true => allocations::begin_when_admitted(&allocs, &tracker, restored),
         false => allocations::begin(&allocs, &tracker, restored),
     };
+    daemon_ports::reserve_first(&allocs, &options).await;
     let session = session(
         &options,
         &allocs,
@@ -208,6 +205,8 @@ pub(super) async fn alloc_context(
     Ok(AllocContext {
         shipper: shipper.transpose().map_err(|error| StartError::Settings(error.to_string()))?,
         networks,
+        guard: Default::default(),
+        daemon_ports: daemon_ports::DaemonPorts::new(options),
         tasks,
         alloc_dir: options.alloc_dir.clone(),
         task_log_group: options.task_log_group,
@@ -359,6 +358,28 @@ fn spawn_watchers(
     until_end(restarting("disk-usage", move || disk_usage::watch(Arc::clone(&registry), pause)));
 }
 
+/// Starts the loops that follow the node's addresses and ports. Call it before the first allocation begins.
+fn spawn_address_watchers(
+    reloaded: &watch::Sender<Options>,
+    allocs: &Arc<AllocContext>,
+    tracker: &TaskTracker,
+) {
+    let until_end = |work: BoxFuture<'static, ()>| {
+        drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()))
+    };
+    let addresses = fingerprint::address_watch::watch(reloaded.subscribe(), Arc::clone(&allocs.tasks.node));
+    until_end(vital("addresses", addresses).boxed());
+    allocs.guard.expect_guard();
+    let (context, options) = (Arc::clone(allocs), reloaded.subscribe());
+    until_end(restarting("guard", move || guard::keep(Arc::clone(&context), options.clone())));
+    if allocs.daemon_ports.is_some() {
+        let (context, options) = (Arc::clone(allocs), reloaded.subscribe());
+        until_end(restarting("daemon-ports", move || {
+            daemon_ports::watch(Arc::clone(&context), options.clone())
+        }));
+    }
+}
+
 fn spawn_network_watchers(
     options: &Options,
     allocs: &Arc<AllocContext>,
@@ -371,19 +392,12 @@ fn spawn_network_watchers(
     }
     let until_end =
         |work| drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()));
-    let Options { probes_networks, guards_private_ports, owns_network, .. } = *options;
-    let (guard_fault, of_guard) = watch::channel(None);
-    if owns_network {
-        let allocs = Arc::clone(allocs);
-        until_end(restarting("public-link", move || {
-            public_link::guard(Arc::clone(&allocs), guards_private_ports, guard_fault.clone())
-        }));
-    }
+    let Options { probes_networks, owns_network, dev, .. } = *options;
     let (allocs, state_dir, servers) = (Arc::clone(allocs), options.state_dir.clone(), servers.clone());
     until_end(restarting("network-watch", move || {
         let probe =
             probes_networks.then(|| NetworkProbe::new(Arc::clone(&allocs), servers.clone(), owns_network));
-        network_watch::watch(Arc::clone(&allocs), state_dir.clone(), probe, of_guard.clone())
+        network_watch::watch(Arc::clone(&allocs), state_dir.clone(), probe, !dev)
     }));
 }
 

@@ -108,6 +108,7 @@ pub(crate) fn begin(
     for (id, found) in allocs {
         allocations.restore(id, found);
     }
+    context.registry.set_restored();
     context.tasks.inputs.csi.mounts.resume();
     tracker.spawn(runtime::task::vital("allocations", allocations.run(inbox, gone_inbox)));
     messages

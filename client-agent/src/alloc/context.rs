@@ -20,6 +20,9 @@ pub(crate) struct AllocContext {
     /// The id of the group that may read the tasks' logs.
     pub(crate) task_log_group: Option<u32>,
     pub(crate) networks: Networks,
+    pub(crate) guard: crate::alloc::guard::Requests,
+    /// `None` if jobs may have the ports of the machine's daemons.
+    pub(crate) daemon_ports: Option<crate::alloc::daemon_ports::DaemonPorts>,
     pub(crate) consul: Arc<Registrations>,
     pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) outbox: Arc<Outbox>,

@@ -99,6 +99,11 @@ impl NetworkLease {
         needed
     }
 
+    /// Follows an update that has put another port behind the mesh, or taken one from there.
+    pub(super) async fn follow_mesh(&self, alloc: &Allocation) {
+        self.turns.close_mesh_ports(alloc).await;
+    }
+
     /// Follows ports that have moved to the node's new address. The tasks restart, because they may have bound the old one.
     pub(super) fn readdress(&mut self, alloc: Arc<Allocation>) {
         self.why_cut_off = "The node has a new address";

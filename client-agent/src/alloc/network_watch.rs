@@ -8,7 +8,6 @@ use drivers::network::upkeep::{Member, Report, Upkeep};
 use model::condition::ConditionKind;
 use model::node::addresses::IPV4_ONLY_ATTRIBUTE;
 use model::{AllocId, Allocation, EventKind};
-use tokio::sync::watch;
 
 use super::command::AllocCommand;
 use super::context::AllocContext;
@@ -22,12 +21,12 @@ const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// A fault counts only at the second look, so that a reload of the firewall can finish first.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 
-/// `of_guard` is the fault of the rules for the public link.
+/// With `reports_guard`, the node's fault includes that of the guard's rules.
 pub(crate) async fn watch(
     context: Arc<AllocContext>,
     state_dir: PathBuf,
     mut probe: Option<NetworkProbe>,
-    of_guard: watch::Receiver<Option<String>>,
+    reports_guard: bool,
 ) {
     let (mut upkeep, mut is_suspected) = (Upkeep::new(context.networks.clone(), &state_dir), false);
     let live = &context.tasks.node;
@@ -60,7 +59,7 @@ pub(crate) async fn watch(
                 report.faults.extend(found.faults);
                 report.broken_modes.extend(found.broken_modes);
             }
-            report.faults.extend(of_guard.borrow().clone());
+            report.faults.extend(context.guard.fault.borrow().clone().filter(|_| reports_guard));
             if is_new { pause = LOOK_AGAIN } else { publish(live, report) }
         }
         tokio::time::sleep(pause).await;

@@ -25,6 +25,8 @@ pub(crate) struct Listing {
     pub(crate) network: watch::Receiver<Option<AllocNetwork>>,
     /// True once no network of the allocation holds its ports.
     pub(crate) is_network_gone: watch::Receiver<bool>,
+    /// Its tasks had ended when this agent began. `update` says so only a moment later.
+    pub(crate) had_ended: bool,
     /// The latest client status.
     pub(crate) update: watch::Receiver<AllocUpdate>,
     pub(crate) checks: Arc<checks::Results>,
@@ -49,7 +51,7 @@ impl Listing {
 #[derive(Default)]
 pub(crate) struct AllocRegistry {
     listings: RwLock<BTreeMap<AllocId, Arc<Listing>>>,
-    arrivals: watch::Sender<()>,
+    is_restored: watch::Sender<bool>,
 }
 
 impl AllocRegistry {
@@ -59,19 +61,30 @@ impl AllocRegistry {
 
     pub(crate) fn put(&self, id: AllocId, listing: Listing) {
         self.listings.write().insert(id, Arc::new(listing));
-        self.arrivals.send_replace(());
     }
 
-    /// Changes whenever an allocation is added.
-    pub(crate) fn arrivals(&self) -> watch::Receiver<()> {
-        self.arrivals.subscribe()
+    /// Says that the allocations of the client state are listed.
+    pub(crate) fn set_restored(&self) {
+        self.is_restored.send_replace(true);
     }
 
-    /// The ports of the allocations that have not ended.
+    pub(crate) async fn until_restored(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.is_restored.subscribe().wait_for(|is_restored| *is_restored).await;
+    }
+
+    /// The allocations that have not ended.
+    pub(crate) fn live(&self) -> Vec<Arc<Allocation>> {
+        let live = self
+            .all()
+            .into_iter()
+            .filter(|(_, listing)| !listing.had_ended && !listing.update.borrow().client_status.terminal());
+        live.map(|(_, listing)| listing.alloc.borrow().clone()).collect()
+    }
+
+    /// The ports of those.
     pub(crate) fn ports(&self) -> Vec<AllocatedPort> {
-        let live =
-            self.all().into_iter().filter(|(_, listing)| !listing.update.borrow().client_status.terminal());
-        live.flat_map(|(_, listing)| listing.alloc.borrow().resources.ports.to_vec()).collect()
+        self.live().iter().flat_map(|alloc| alloc.resources.ports.to_vec()).collect()
     }
 
     pub(crate) fn remove(&self, id: AllocId) {

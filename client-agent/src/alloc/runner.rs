@@ -79,7 +79,7 @@ pub(crate) fn begin(
         status: StatusReporter::new(Arc::clone(&context.outbox), &alloc, saved.acknowledged),
         predecessors: Predecessors::of(&alloc, &row.line, &context.registry, &context.tasks.node.now()),
         halt: context.tasks.halts.of(&alloc),
-        setup: Setup::of(&alloc),
+        setup: Setup::of(context, &alloc, saved.is_confirmed),
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
         network: NetworkLease::new(Arc::clone(context), root.clone(), &alloc),
         record: AllocRecord::new(&context.tasks, alloc, row),
@@ -112,6 +112,7 @@ pub(crate) fn begin(
             alloc: runner.record.subscribe(),
             network: runner.network.subscribe(),
             is_network_gone: runner.network.turns.is_gone(),
+            had_ended: runner.tasks.all_dead(),
             update: runner.status.subscribe(),
             checks: runner.services.check_results(),
             commands: command_sender.clone(),
@@ -208,6 +209,9 @@ impl AllocRunner {
 
     async fn run(mut self, mut commands: mpsc::Receiver<AllocCommand>, removed: mpsc::Sender<AllocId>) {
         self.record.save().await;
+        if !super::guard::covers(&self.context, &self.record.alloc()).await {
+            return;
+        }
         if self.network.recover(self.record.alloc(), &self.tasks).await {
             self.setup = Setup::Done;
         }
@@ -389,6 +393,7 @@ impl AllocRunner {
                     self.predecessors =
                         Predecessors::of(&alloc, &self.record.row().line, &self.context.registry, &node);
                 }
+                self.network.follow_mesh(&self.record.alloc()).await;
                 if is_readdressed && !self.ends() {
                     self.network.readdress(self.record.alloc());
                 }

@@ -14,7 +14,7 @@ use workdir::AllocDir;
 use super::context::AllocContext;
 use super::network_turns::NetworkTurns;
 use super::record::AllocRecord;
-use super::{disk_migration, sticky_disk};
+use super::{daemon_ports, disk_migration, sticky_disk};
 use crate::clock::now_ns;
 use crate::node::disk_watch;
 use crate::task::event;
@@ -42,10 +42,18 @@ pub(super) enum Unprepared {
 
 impl Setup {
     /// Starts as `Done` for an allocation that needs no setup, which is the common case.
-    pub(super) fn of(alloc: &Allocation) -> Self {
+    /// `has_arrived` means that the servers have just sent it.
+    pub(super) fn of(context: &AllocContext, alloc: &Allocation, has_arrived: bool) -> Self {
+        if has_arrived && let Err(taken) = daemon_ports::admit(context, alloc) {
+            return Setup::refused(taken.to_string());
+        }
         let needed =
             network::needed(alloc) || sticky_disk::inherits(alloc) || services::check(alloc).is_err();
         if needed { Setup::Idle } else { Setup::Done }
+    }
+
+    fn refused(why: String) -> Self {
+        Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(async { Err(Unprepared::Failed(why)) })))
     }
 
     /// True when tasks may start. Begins the preparation if it has not begun.
@@ -62,8 +70,7 @@ impl Setup {
             && matches!(self, Setup::Idle | Setup::Done)
             && let Some(why) = refusal(context, &record.alloc())
         {
-            let refused = async { Err(Unprepared::Failed(why)) };
-            *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(refused)));
+            *self = Setup::refused(why);
         }
         if matches!(self, Setup::Idle) {
             let alloc = record.alloc();

@@ -212,6 +212,7 @@ mod tests {
 
     fn log(root: &Path, from_end: bool, offset: u64, plain: bool) -> Log {
         let listing = Listing {
+            had_ended: false,
             root: workdir::AllocDir::at(root.to_owned()),
             tasks: vec!["t".into()],
             alloc: tokio::sync::watch::channel(Arc::default()).1,

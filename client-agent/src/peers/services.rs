@@ -23,6 +23,8 @@ pub(crate) struct CheckSpec {
     pub(crate) of_consul: bool,
     /// For a sidecar's own check, the task of the proxy. The kernel accepts connections for a frozen one too.
     pub(crate) proxy_task: Option<String>,
+    /// For a probe of a group in the mesh, the group's network, whose address it calls from the inside.
+    pub(crate) inside: Option<drivers::SharedNetwork>,
     /// The check, interpolated except for its command, which needs the task's environment.
     pub(crate) check: ServiceCheck,
 }

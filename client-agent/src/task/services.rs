@@ -199,6 +199,7 @@ impl Site<'_> {
             address,
             port,
             proxy_task: None,
+            inside: None,
             of_consul: service.provider != ServiceProvider::Nomad,
             check,
         }

@@ -100,8 +100,9 @@ pub struct Client {
     /// Where the node sends the output of its tasks.
     #[serde(skip_serializing)]
     pub log_sink: BTreeMap<String, crate::LogSink>,
-    /// Open the ports of `bridge` and `cni/*` networks on every address, unless the node has a `host_network`.
-    pub bind_wildcard_default_host_network: bool,
+    /// Open the ports of `bridge` and `cni/*` networks on every address, unless the node has a `host_network`. Default:
+    /// `false` with `network_interface` or `-dev`, and otherwise `true`.
+    pub bind_wildcard_default_host_network: Option<bool>,
     /// Parent of the control groups of tasks.
     pub cgroup_parent: String,
     /// The name or number of a group of the machine that [may read the tasks' logs](tasks.md#log-collectors), and nothing else.
@@ -123,8 +124,13 @@ pub struct Client {
     pub repair_networks: bool,
     /// Whether the node tests its tasks' networks by sending packets, and needs attention if they are lost.
     pub probe_networks: bool,
-    /// Whether a machine from `cluster init` or `join` drops calls to private ports that arrive on its public link.
+    /// Whether the node drops visitors' calls to [private ports](../operate/ports.md).
     pub guard_private_ports: bool,
+    /// Whether the node keeps jobs off the ports on which [the machine's daemons](task-networks.md#ports-of-the-machines-daemons)
+    /// listen.
+    pub reserve_listening_ports: bool,
+    /// Let containers and tasks in a bridge call [the cloud's metadata service](task-networks.md#the-clouds-metadata-service).
+    pub allow_cloud_metadata: bool,
     /// Whether the node takes jobs with services of `provider = "nomad"`.
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
@@ -189,7 +195,7 @@ impl Default for Client {
             host_volume: BTreeMap::new(),
             host_network: BTreeMap::new(),
             log_sink: BTreeMap::new(),
-            bind_wildcard_default_host_network: true,
+            bind_wildcard_default_host_network: None,
             cgroup_parent: "nomad.slice".to_owned(),
             task_log_group: String::new(),
             chroot_env: BTreeMap::new(),
@@ -201,6 +207,8 @@ impl Default for Client {
             repair_networks: true,
             probe_networks: true,
             guard_private_ports: true,
+            reserve_listening_ports: true,
+            allow_cloud_metadata: false,
             nomad_service_discovery: true,
             node_max_allocs: 0,
             default_ineligible: false,

@@ -3,6 +3,7 @@
 pub mod active;
 pub mod advice;
 pub(crate) mod changes;
+pub(crate) mod nft;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt;
 
 use crate::cni::PATH;
+use crate::network::probe::namespace::Namespace;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -93,7 +95,17 @@ pub(crate) async fn iptables(is_v6: bool, args: &[&str]) -> Result<String, Firew
 
 /// Runs one of the machine's programs for its network, and returns what it has printed.
 pub(crate) async fn run(program: &str, args: &[&str], input: &str) -> Result<String, FirewallError> {
-    let ended = output(program, args, input).await;
+    run_in(None, program, args, input).await
+}
+
+/// The same in another network namespace, if one is given.
+pub(crate) async fn run_in(
+    namespace: Option<&Namespace>,
+    program: &str,
+    args: &[&str],
+    input: &str,
+) -> Result<String, FirewallError> {
+    let ended = output(namespace, program, args, input).await;
     let ended = ended.map_err(|source| FirewallError::NotRun { program: program.to_owned(), source })?;
     if !ended.status.success() {
         let why = String::from_utf8_lossy(&ended.stderr).trim().replace('\n', " ");
@@ -102,10 +114,23 @@ pub(crate) async fn run(program: &str, args: &[&str], input: &str) -> Result<Str
     Ok(String::from_utf8_lossy(&ended.stdout).into_owned())
 }
 
-async fn output(program: &str, args: &[&str], input: &str) -> io::Result<Output> {
+async fn output(
+    namespace: Option<&Namespace>,
+    program: &str,
+    args: &[&str],
+    input: &str,
+) -> io::Result<Output> {
     let mut command = tokio::process::Command::new(program);
     command.env_clear().env("PATH", PATH).args(args).kill_on_drop(true);
-    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let runtime = tokio::runtime::Handle::current();
+    let mut child = match namespace {
+        Some(namespace) => namespace.inside(|| {
+            let _entered = runtime.enter();
+            command.spawn()
+        })?,
+        None => command.spawn()?,
+    };
     let ended = tokio::time::timeout(TIMEOUT, async move {
         if let Some(mut stdin) = child.stdin.take() {
             // A program that stops reading says why on its standard error.

@@ -5,11 +5,12 @@
 //! configure it.
 
 pub mod bridges;
+pub mod guard;
+pub mod mesh_ports;
 mod operator_rules;
 pub mod own_device;
 mod plugins;
 pub mod probe;
-pub mod public_link;
 mod repair;
 pub mod upkeep;
 

@@ -5,6 +5,10 @@ mod http;
 pub(super) mod script;
 mod tls;
 
+use std::net::SocketAddr;
+
+use drivers::network::mesh_ports;
+use drivers::{SharedNetwork, TaskNetwork};
 use model::job::CheckKind;
 use tokio::net::TcpStream;
 
@@ -43,6 +47,9 @@ pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> ProbeResult 
     {
         return ProbeResult::failure("the proxy is frozen");
     }
+    let from_inside =
+        mesh_network(spec, tasks).map(|network| CheckSpec { inside: Some(network), ..spec.clone() });
+    let spec = from_inside.as_ref().unwrap_or(spec);
     let answer = match spec.check.kind.ignoring_case() {
         CheckKind::Tcp => connect(spec).await.map(|_| ProbeResult::success("nomad: tcp ok")),
         CheckKind::Http => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),
@@ -53,9 +60,28 @@ pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> ProbeResult 
     answer.unwrap_or_else(ProbeResult::failure)
 }
 
+/// The group's network if the check calls its address, where the ports behind the mesh are closed to the machine.
+fn mesh_network(spec: &CheckSpec, tasks: &ScriptTargets) -> Option<SharedNetwork> {
+    let listing = tasks.registry.get(tasks.alloc)?;
+    listing.alloc.borrow().group()?.mesh_services().next()?;
+    match &listing.network.borrow().as_ref()?.task {
+        TaskNetwork::Shared(network) if network.ip == spec.address => Some(network.clone()),
+        _ => None,
+    }
+}
+
 async fn connect(spec: &CheckSpec) -> Result<TcpStream, String> {
     let address = spec.authority();
-    TcpStream::connect(&address).await.map_err(|error| {
+    // A redirection may lead elsewhere. An agent that cannot enter the network has closed no port in it.
+    let inside = spec.inside.as_ref().filter(|network| network.ip == spec.address).and_then(|network| {
+        let towards: SocketAddr = address.parse().ok()?;
+        Some(mesh_ports::socket_inside(network, towards).ok()?.connect(towards))
+    });
+    let connected = match inside {
+        Some(connecting) => connecting.await,
+        None => TcpStream::connect(&address).await,
+    };
+    connected.map_err(|error| {
         let why = match error.raw_os_error() {
             Some(code) => nix::errno::Errno::from_raw(code).desc().to_lowercase(),
             None => error.to_string(),

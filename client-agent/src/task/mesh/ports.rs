@@ -1,15 +1,17 @@
 //! The addresses on which a proxy listens, and the variables that tell the group's tasks of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use drivers::Root;
-use model::Allocation;
 use model::job::Service;
+use model::{Allocation, Node};
 use sidecar::settings::Ports;
+use sorting::Inserted;
 
 use crate::task::config::TaskSite;
 use crate::task::context::TaskContext;
+use crate::task::env::alloc_env;
 use crate::task::interpolate::{Budget, Variables};
 use crate::task::scope::Scope;
 
@@ -32,6 +34,22 @@ pub(crate) fn local<'a>(alloc: &Allocation, service: &'a Service, label: &str) -
         .and_then(|proxy| u16::try_from(proxy.local_service_port).ok())
         .filter(|given| *given > 0);
     (address.unwrap_or("127.0.0.1"), port.or_else(|| inside(alloc, label)).unwrap_or(0))
+}
+
+/// The ports to which the group's sidecars pass calls on, but for those that the job publishes.
+pub(crate) fn behind_proxies(alloc: &Allocation, node: &Node, region: &str) -> BTreeSet<u16> {
+    let (budget, mut ports) = (Budget::default(), BTreeSet::new());
+    let services = alloc.group().into_iter().flat_map(|group| group.mesh_services());
+    for service in services.filter(|service| service.sidecar().is_some()) {
+        let env = alloc_env(alloc, node, region, &budget);
+        let label = Variables::new(&env, node, region, &budget).text(&service.port_label);
+        ports.insert(local(alloc, service, &label).1);
+        let exposed = service.proxy().and_then(|proxy| proxy.expose.as_ref());
+        let paths = exposed.into_iter().flat_map(|expose| expose.paths.iter());
+        ports.extend(paths.filter_map(|path| u16::try_from(path.local_path_port).ok()));
+    }
+    let published = alloc.resources.ports.iter().filter_map(|port| inside(alloc, &port.label));
+    ports.difference(&published.chain([0]).inserted()).copied().inserted()
 }
 
 pub(super) fn of(context: &TaskContext, site: &TaskSite, service: &Service) -> Result<Ports, String> {

@@ -6,7 +6,7 @@ mod calls;
 pub mod echo;
 mod endpoint;
 pub mod fault;
-pub(super) mod namespace;
+pub(crate) mod namespace;
 mod outside;
 
 use std::net::{IpAddr, SocketAddr, TcpListener};

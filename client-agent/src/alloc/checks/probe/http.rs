@@ -152,6 +152,7 @@ mod tests {
 
     fn spec(port: u16, of_consul: bool) -> CheckSpec {
         CheckSpec {
+            inside: None,
             proxy_task: None,
             id: String::new(),
             group: String::new(),

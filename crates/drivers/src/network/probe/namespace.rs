@@ -17,22 +17,22 @@ use crate::cni::PATH;
 use crate::cni::namespace::on_own_thread;
 
 /// A new one is bound to no file, so it ends with the agent however that ends.
-pub(super) struct Namespace(File);
+pub(crate) struct Namespace(File);
 
 impl Namespace {
-    pub(super) fn new() -> io::Result<Namespace> {
+    pub(crate) fn new() -> io::Result<Namespace> {
         on_own_thread(|| {
             unshare(CloneFlags::CLONE_NEWNET)?;
             Namespace::open(Path::new("/proc/thread-self/ns/net"))
         })
     }
 
-    pub(super) fn open(path: &Path) -> io::Result<Namespace> {
+    pub(crate) fn open(path: &Path) -> io::Result<Namespace> {
         File::open(path).map(Namespace)
     }
 
     /// The path under which other programs find it.
-    pub(super) fn path(&self) -> PathBuf {
+    pub(crate) fn path(&self) -> PathBuf {
         format!("/proc/{}/fd/{}", std::process::id(), self.0.as_raw_fd()).into()
     }
 
@@ -56,7 +56,7 @@ impl Namespace {
     }
 
     /// A program that `work` starts is in the namespace too.
-    pub(super) fn inside<T: Send>(&self, work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+    pub(crate) fn inside<T: Send>(&self, work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
         on_own_thread(|| {
             setns(&self.0, CloneFlags::CLONE_NEWNET)?;
             work()
