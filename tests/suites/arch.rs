@@ -15,6 +15,7 @@ mod partners;
 mod paths;
 mod purity;
 mod recorded;
+mod suggestions;
 mod test_programs;
 mod tiers;
 mod wording;

@@ -7,7 +7,7 @@ mod access;
 mod busy;
 mod contrast;
 mod every_field;
-mod hosts;
+pub(crate) mod hosts;
 mod many_nodes;
 mod multiregion;
 mod overview;

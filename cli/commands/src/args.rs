@@ -31,6 +31,7 @@ pub use table::{Flag, Flags};
 
 use crate::command::needs_linux;
 use crate::definition::{Command, Kind, RunFn};
+use model::shell::{Suggestion, drover};
 use std::ffi::OsString;
 
 /// The beginning of that error, in the words of Go.
@@ -87,7 +88,12 @@ pub fn parse(root: &Command, argv: impl IntoIterator<Item = OsString>) -> Result
 
 /// The line that follows a usage error.
 pub(crate) fn help_pointer(path: &str) -> String {
-    format!("For additional help try '{PROGRAM} {path} -help'")
+    format!("For additional help try '{} -help'", command_named(path))
+}
+
+/// The command with this path, such as `job run`.
+pub(crate) fn command_named(path: &str) -> Suggestion {
+    drover("").arguments(path.split_whitespace())
 }
 
 fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {

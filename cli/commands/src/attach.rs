@@ -11,11 +11,12 @@ mod run;
 
 use std::time::Duration;
 
+use model::shell::drover;
 use tokio::time::sleep;
 
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
-use crate::output::{monitor_line, visible};
+use crate::output::monitor_line;
 use readers::Readers;
 use run::{Run, Sight, Stage};
 
@@ -124,8 +125,8 @@ async fn until_end(
         if run.waits_in_vain() {
             readers.finish().await;
             return Err(Failure::new(format!(
-                "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is fixed; to cancel it, use: drover job stop {}",
-                visible(id)
+                "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is fixed; to cancel it, use: {}",
+                drover("job stop").namespace(&client.connection().namespace).argument(id)
             )));
         }
         readers.during(sleep(backoff.next_ceiling())).await;

@@ -7,11 +7,11 @@ mod node;
 
 pub(crate) use node::named as nodes_named;
 
+use model::shell::drover;
 pub(crate) use node::NODE_NOTE;
 pub use node::node;
 use node::node_id_if_named;
 
-use crate::args::PROGRAM;
 use crate::console::Failure;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
@@ -87,7 +87,7 @@ pub async fn alloc(
     verbose: bool,
     now_ns: i64,
 ) -> Result<AllocStub, Failure> {
-    let advice = format!("'{PROGRAM} job allocs {prefix}' lists its allocations.");
+    let advice = format!("`{}` lists its allocations.", drover("job allocs").argument(prefix));
     alloc_with_advice(client, prefix, verbose, now_ns, &advice).await
 }
 

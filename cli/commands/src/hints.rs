@@ -5,6 +5,7 @@ mod cluster;
 use std::io::IsTerminal;
 
 use crate::http::ApiClient;
+use model::shell::drover;
 
 const TABLE: &str = include_str!("hints.txt");
 const HINTS_MAX: usize = 2;
@@ -44,9 +45,8 @@ pub(crate) fn to_words(words: &[std::ffi::OsString]) -> Option<String> {
         Vec::from_iter(words.iter().filter_map(|word| word.to_str()).flat_map(|word| word.split('=')));
     let is_count = |word: &str| word.len() < 5 && word.parse::<u16>().is_ok_and(|count| count > 1);
     let pair = words.windows(2).find(|pair| ["-tail", "--tail"].contains(&pair[0]) && is_count(pair[1]))?;
-    words[..2]
-        .contains(&"logs")
-        .then(|| format!("Hint: -tail takes no number. Write: drover job logs -tail -n={} JOB", pair[1]))
+    let logs = drover("job logs -tail").flag("-n=", pair[1]).argument("JOB");
+    words[..2].contains(&"logs").then(|| format!("Hint: -tail takes no number. Write: {logs}"))
 }
 
 fn entries(about: About) -> impl Iterator<Item = (&'static str, &'static str)> {

@@ -13,6 +13,7 @@ use crate::output::{self, monitor_line};
 use crate::{reasons, view};
 use api::allocations::AllocStub;
 use api::evaluations::Evaluation;
+use model::shell::drover;
 use model::{ClientStatus, DesiredStatus, EvalStatus, Reported};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -71,8 +72,8 @@ fn advise(console: Console, eval: &Evaluation) {
         .for_each(|hint| console.line(hint));
     if eval.triggered_by == "job-register" {
         console.line(format!(
-            "Hint: this command does not wait for the tasks. \"drover job explain {}\" says how they do.",
-            eval.job_id
+            "Hint: this command does not wait for the tasks. `{}` says how they do.",
+            drover("job explain").namespace(&eval.namespace).argument(&eval.job_id)
         ));
     }
 }

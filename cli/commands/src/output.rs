@@ -10,7 +10,6 @@ mod omitted_fields;
 mod paint;
 mod prefixed;
 mod screened;
-pub mod shell;
 mod table;
 mod time;
 

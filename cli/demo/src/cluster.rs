@@ -5,6 +5,7 @@ use super::process::Process;
 use super::screen::Hints;
 use commands::console::Console;
 use config::END_TASKS_WITH_AGENT;
+use model::shell::Suggestion;
 use serde_json::{Value, json};
 use std::io;
 use std::net::Ipv4Addr;
@@ -84,19 +85,23 @@ impl Cluster {
     pub(super) fn hints(&self, overview: &Overview) -> Option<Hints> {
         let (server, address) = overview.contact()?;
         let address = format!("http://{address}");
-        let program = program();
-        // The user's shell may be set up for another cluster.
-        let mut flags = format!("-address {address}");
-        for (variable, flag) in
-            [("NOMAD_NAMESPACE", " -namespace default"), ("NOMAD_REGION", " -region global")]
-        {
-            flags.extend(std::env::var_os(variable).map(|_| flag));
-        }
+        let command = |words| {
+            // The user's shell may be set up for another cluster.
+            let mut command = Suggestion::of_program(&program()).with(words).flag("-address", &address);
+            for (variable, flag) in
+                [("NOMAD_NAMESPACE", "-namespace default"), ("NOMAD_REGION", "-region global")]
+            {
+                if std::env::var_os(variable).is_some() {
+                    command = command.with(flag);
+                }
+            }
+            command
+        };
         let mut hints = vec![
-            format!("{program} job status {flags} {}", super::jobs::SERVICE),
-            format!("{program} alloc logs {flags} -f -job {}", super::jobs::SERVICE),
-            format!("{program} node status {flags}"),
-            format!("{program} server members {flags}"),
+            command("job status").argument(super::jobs::SERVICE).to_string(),
+            command("alloc logs").with("-f -job").argument(super::jobs::SERVICE).to_string(),
+            command("node status").to_string(),
+            command("server members").to_string(),
             format!("curl -s '{address}/v1/jobs?pretty'"),
         ];
         // Suggest killing only processes that the cluster can still afford to lose.
@@ -195,9 +200,9 @@ fn reserve_ports(agents: usize) -> io::Result<(Vec<Ports>, Vec<TcpSocket>)> {
     Ok((ports, sockets))
 }
 
-/// The name under which the user ran this program, quoted for a shell.
+/// The name under which the user ran this program.
 fn program() -> String {
     let called =
         std::env::args_os().next().and_then(|word| word.into_string().ok()).filter(|word| !word.is_empty());
-    commands::output::shell::word(called.as_deref().unwrap_or(commands::args::PROGRAM))
+    called.unwrap_or_else(|| commands::args::PROGRAM.to_owned())
 }

@@ -39,6 +39,7 @@ pub mod resources;
 pub mod root_key;
 pub mod sentinel;
 pub mod service_registration;
+pub mod shell;
 pub mod takeover;
 pub mod variable;
 pub mod wire;

@@ -30,6 +30,7 @@ mod script;
 mod shrink;
 mod step;
 mod storage;
+mod transcript;
 mod world;
 
 pub use check::{Breach, Excuse};
@@ -37,6 +38,7 @@ pub use injected::find_injected;
 pub use invent::{Feature, invent};
 pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;
+pub use transcript::{Transcript, transcript};
 
 use model::FeatureLevel;
 use world::World;

@@ -36,7 +36,7 @@ async fn a_storm_is_one_inert_message_that_waits_for_its_receiver() {
 
     chat.refuse(|_| None);
     let text = chat.message_with("not placed").await;
-    assert!(text.contains("'''‹!channel›") && text.matches("```").count() == 2, "{text}");
+    assert!(text.contains("’’‹!channel›") && text.matches("```").count() == 2, "{text}");
     assert!(text.contains(" more. ") && text.lines().count() < 25, "{text}");
     site.stop("job7").await;
     chat.message_with("RESOLVED job default/job7, not placed").await;

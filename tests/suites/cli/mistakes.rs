@@ -41,11 +41,11 @@ fn a_job_in_the_place_of_an_allocation_is_pointed_out() {
         let mistake = format!("{id:?} is a job, not an allocation.");
         assert_eq!(
             agent.run(&["alloc", "logs", id]).failed(1),
-            format!("{mistake} Write '-job {id}' to use one of its allocations.\n")
+            format!("{mistake} Write `-job {id}` to use one of its allocations.\n")
         );
         assert_eq!(
             agent.run(&["alloc", "status", id]).failed(1),
-            format!("{mistake} 'drover job allocs {id}' lists its allocations.\n")
+            format!("{mistake} `drover job allocs {id}` lists its allocations.\n")
         );
     }
 }
@@ -84,7 +84,7 @@ fn habits_from_other_commands_work_or_get_a_true_answer() {
     assert!(run("job wait -timeout=-1s web").failed(1).contains("the time is negative"));
     assert_eq!(
         run("job revert web 0").failed(1),
-        "Job \"web\" is at version 0 already. 'drover job history web' lists its versions.\n"
+        "Job \"web\" is at version 0 already. `drover job history web` lists its versions.\n"
     );
     let node = run("node status -self -stats").ok();
     assert!(node.contains("\nCPU Stats\nCPU ") && node.contains("\nMemory Stats\nTotal "), "{node}");

@@ -10,6 +10,7 @@ mod machine_files;
 mod nomads_directories;
 mod own_files;
 mod secret_plugins;
+mod suggestions;
 mod task_socket;
 mod text;
 mod versions;

@@ -14,7 +14,7 @@ async fn variable(site: &Site, path: &str, items: Value) {
 }
 
 /// Its CA is the server's own port, which speaks no TLS. So every order fails.
-async fn site_with_ingress() -> (Site, String) {
+pub(crate) async fn site_with_ingress() -> (Site, String) {
     let site = Site::start(1).await;
     let directory = site.cluster.address(0).replace("http:", "https:");
     site.put("/v1/namespace/ingress", json!({ "Name": "ingress" })).await;
@@ -26,7 +26,7 @@ async fn site_with_ingress() -> (Site, String) {
     (site, directory)
 }
 
-fn shop(tags: &[&str]) -> Value {
+pub(crate) fn shop(tags: &[&str]) -> Value {
     let fields = json!({
         "group.Networks": [{ "DynamicPorts": [{ "Label": "http" }] }],
         "group.Services": [{ "Name": "shop", "Provider": "nomad", "PortLabel": "http", "Tags": tags }],
@@ -34,11 +34,20 @@ fn shop(tags: &[&str]) -> Value {
     job("shop", "service", 1, "exec sleep 900", fields)
 }
 
-async fn has_condition(site: &Site, host: &str, kind: &str) {
+/// Returns the hosts as they were then.
+pub(crate) async fn has_condition(site: &Site, host: &str, kind: &str) -> Value {
     let has = |one: &Value| {
         one["Host"] == host && one["Conditions"].as_array().unwrap().iter().any(|own| own["Kind"] == kind)
     };
-    site.cluster.until(0, HOSTS, |hosts| hosts.as_array().unwrap().iter().any(has)).await;
+    site.cluster.until(0, HOSTS, |hosts| hosts.as_array().unwrap().iter().any(has)).await
+}
+
+/// Gives `www.shop.test` a certificate, as if the CA at `directory` had issued it.
+pub(crate) async fn store_certificate(site: &Site, directory: &str) {
+    let made = rcgen::generate_simple_self_signed(["www.shop.test".to_owned()]).unwrap();
+    let (crt, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+    let items = json!({ "crt": crt, "key": key, "directory": directory });
+    variable(site, "certs/www_shop_test", items).await;
 }
 
 #[tokio::test]
@@ -69,10 +78,7 @@ async fn a_release_that_drops_a_host_needs_attention_until_that_is_acknowledged(
     let (site, directory) = site_with_ingress().await;
     let visitor = Visitor::at(site.cluster.address(0));
     site.put("/v1/jobs", shop(&["https=www.shop.test"])).await;
-    let made = rcgen::generate_simple_self_signed(["www.shop.test".to_owned()]).unwrap();
-    let (crt, key) = (made.cert.pem(), made.signing_key.serialize_pem());
-    let items = json!({ "crt": crt, "key": key, "directory": directory });
-    variable(&site, "certs/www_shop_test", items).await;
+    store_certificate(&site, &directory).await;
     site.cluster
         .until(0, HOSTS, |hosts| {
             hosts[0]["Certificate"].is_object() && hosts[0]["Routes"][0]["Instances"] == 1

@@ -2,8 +2,9 @@
 //! options that all commands share.
 
 use super::table::{self, Role};
-use super::{Flag, Flags, Found, General, PROGRAM};
+use super::{Flag, Flags, Found, General};
 use crate::definition::{Command, Kind};
+use model::shell::drover;
 
 /// Column at which text wraps.
 const WIDTH: usize = 80;
@@ -41,7 +42,7 @@ pub fn usage(found: &Found<'_>) -> String {
 /// The command's notes and its alias as one paragraph, which may be empty.
 pub fn notes(found: &Found<'_>) -> String {
     let alias =
-        found.command.alias.map(|alias| format!("The command's short form is \"{PROGRAM} {alias}\"."));
+        found.command.alias.map(|alias| format!("The command's short form is \"{}\".", drover(alias)));
     found.command.notes.iter().copied().chain(alias.as_deref()).collect::<Vec<_>>().join(" ")
 }
 

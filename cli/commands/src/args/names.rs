@@ -44,9 +44,9 @@ impl Found<'_> {
 
     pub(super) fn deprecation_warning(&self, words: &[String]) -> Option<String> {
         let alias = words.first().filter(|first| self.command.deprecated_alias == Some(first.as_str()))?;
-        let path = self.path.join(" ");
+        let (used, path) = (super::command_named(alias), self.path.join(" "));
         Some(format!(
-            "WARNING! The \"{PROGRAM} {alias}\" command is deprecated. Please use \"{PROGRAM}\n{path}\" instead. This \
+            "WARNING! The \"{used}\" command is deprecated. Please use \"{PROGRAM}\n{path}\" instead. This \
              command will be removed a later version of\nNomad.\n"
         ))
     }

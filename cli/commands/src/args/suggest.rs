@@ -3,6 +3,7 @@
 use super::{Found, PROGRAM, help};
 use crate::definition::Command;
 use gotext::spelling::closest;
+use model::shell::drover;
 use strsim::osa_distance;
 
 /// More commands than this are no help as a suggestion.
@@ -23,7 +24,7 @@ pub(super) fn command(root: &Command, group: &Found<'_>, word: &str) -> Option<S
     let habit = HABITS.iter().find(|(words, _)| words.contains(&word));
     match (group.path.as_slice(), habit, word) {
         ([] | ["job"], Some((_, name)), _) | (["deployment"], Some((_, name @ "revert")), _) => {
-            return Some(format!("Did you mean \"{PROGRAM} job {name}\"?"));
+            return Some(format!("Did you mean \"{}\"?", drover("job").with(name)));
         }
         ([], _, "secret" | "secrets") | (["var"], _, "set" | "add" | "create") => {
             return Some(format!("Did you mean \"{PROGRAM} var put\"?"));

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::allocations::{AllocStub, TaskState};
+use model::shell::drover;
 use model::{ClientStatus, EventKind};
 use sorting::{Inserted, SliceOrder};
 
@@ -42,7 +43,7 @@ pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
     let completed = i64::try_from(last.len()).unwrap_or(i64::MAX);
     if run.stage != Stage::Superseded {
         let why = match run.halted.as_str() {
-            "" => format!("; try: drover job explain {id}"),
+            "" => format!("; try: {}", drover("job explain").argument(id)),
             halted => format!(". {}", output::visible(halted)),
         };
         let wanted = run.wanted;

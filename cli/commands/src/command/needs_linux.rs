@@ -1,6 +1,6 @@
 //! The commands that run or set up an agent. The binary for workstations lists them, and refuses them.
 
-use crate::args::PROGRAM;
+use crate::args::command_named;
 use crate::definition::{Command, Kind};
 
 /// A command's name, and its line in the help text.
@@ -31,7 +31,8 @@ impl Listing {
 /// `command` is without the program's name.
 pub fn message(command: &str) -> String {
     format!(
-        "\"{PROGRAM} {command}\" needs Linux and the full binary, and this is the binary for workstations. Run it on a \
-         Linux machine that has Drover installed."
+        "\"{}\" needs Linux and the full binary, and this is the binary for workstations. Run it on a \
+         Linux machine that has Drover installed.",
+        command_named(command)
     )
 }

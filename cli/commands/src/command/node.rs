@@ -13,6 +13,7 @@ mod reclaim;
 mod repair;
 pub(super) mod status;
 
+use crate::args::help_pointer;
 use crate::command::shared::agent_self;
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
@@ -38,7 +39,7 @@ pub(super) fn command() -> Command {
 }
 
 fn usage(sentence: &str, command: &str) -> Failure {
-    Failure::new(format!("{sentence}\nFor additional help try 'drover node {command} -help'"))
+    Failure::new(format!("{sentence}\n{}", help_pointer(&format!("node {command}"))))
 }
 
 /// Resolves `-self` or a prefix to a node ID.

@@ -16,6 +16,7 @@ use crate::console::{Console, Failure, client};
 use crate::http::{ApiClient, Meta, Whole};
 use crate::{monitor, output};
 use api::agent::AgentSelf;
+use model::shell::Suggestion;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -100,11 +101,11 @@ pub fn raw(format: &Format) -> Result<Option<Raw>, Failure> {
 }
 
 /// Prints the command for the next page, if there is one.
-pub(super) fn print_page(console: Console, command: &str, meta: &Meta) {
+pub(super) fn print_page(console: Console, command: Suggestion, meta: &Meta) {
     if !meta.next_token.is_empty() {
         console.line(format!(
-            "\nResults have been paginated. To get the next page run:\n\ndrover {command} -page-token {}",
-            meta.next_token
+            "\nResults have been paginated. To get the next page run:\n\n{}",
+            command.flag("-page-token", &meta.next_token)
         ));
     }
 }

@@ -9,6 +9,7 @@ mod purge;
 mod put;
 mod spec;
 
+use crate::args::help_pointer;
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
 use crate::http::{ApiClient, HttpError, path_segment};
@@ -29,7 +30,7 @@ pub(super) fn command() -> Command {
 
 /// A usage error of a `var` subcommand.
 fn usage(sentence: &str, command: &str) -> Failure {
-    Failure::new(format!("{sentence}\nFor additional help try 'drover var {command} -help'"))
+    Failure::new(format!("{sentence}\n{}", help_pointer(&format!("var {command}"))))
 }
 
 fn path_of(path: &str) -> String {

@@ -2,8 +2,8 @@
 
 use crate::args::PROGRAM;
 use crate::console::{Console, Failure};
-use crate::output::shell::word;
 use crate::user_file;
+use model::shell::word;
 use std::path::{Path, PathBuf};
 
 /// A shell and its startup files.

@@ -6,6 +6,7 @@ use api::footprint::{self, Footprint};
 use api::jobs::JobStub;
 use futures::StreamExt;
 use model::Job;
+use model::shell::drover;
 use serde_json::Value;
 use sorting::Inserted;
 
@@ -44,7 +45,8 @@ pub(super) async fn of_name(client: &ApiClient, text: &str) -> Option<String> {
              they need discovery {{ short_names = true }} on its node, and a container or network {{ mode = \"bridge\" }}."
         )
     } else {
-        format!("the service {name:?} of the job {id} has no instance. \"drover job explain {id}\" says why.")
+        let explain = drover("job explain").namespace(&client.connection().namespace).argument(id);
+        format!("the service {name:?} of the job {id} has no instance. `{explain}` says why.")
     })
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use api::deployments::Deployment;
 use api::explain::Outlook;
+use model::shell::drover;
 use sorting::Inserted;
 
 use crate::hints;
@@ -32,8 +33,8 @@ impl Troubles {
             if self.told.insert(line.clone()) {
                 lines.push(line);
                 let pointer = || {
-                    (failure.exit_code > Some(0))
-                        .then(|| format!("Hint: \"drover job logs {}\" shows the task's output.", job.id))
+                    let logs = drover("job logs").namespace(&deployment.namespace).argument(&job.id);
+                    (failure.exit_code > Some(0)).then(|| format!("Hint: `{logs}` shows the task's output."))
                 };
                 lines.extend(
                     reasons::last_errors(&client, failure)

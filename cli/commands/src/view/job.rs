@@ -13,6 +13,7 @@ use api::evaluations::Evaluation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
 use model::EvalStatus;
+use model::shell::drover;
 
 /// Maximum number of groups whose placement failures are shown. `eval status` shows all.
 const FAILED_GROUPS_MAX: usize = 5;
@@ -187,7 +188,7 @@ fn failure(eval: &Evaluation) -> String {
         lines.extend((index > 0).then(String::new));
         if index == FAILED_GROUPS_MAX {
             lines.push("Placement failures truncated. To see remainder run:".to_owned());
-            lines.push(format!("drover status {}", output::id(&eval.id, false)));
+            lines.push(drover("status").argument(output::id(&eval.id, false)).to_string());
             break;
         }
         lines.push(format!("Task Group {group:?}:"));

@@ -4,7 +4,7 @@ mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use commands::output::shell;
+use model::shell::drover;
 use serde_json::Value;
 
 use super::dependents::{add_text, each};
@@ -103,8 +103,8 @@ pub(super) fn of_jobs(jobs: &[Outline], evictions: &Evictions, verdict: &mut Ver
             lowest.iter().any(|(other, low)| *other != namespace && low + PRIORITY_GAP <= job.priority);
         if outranks && evictions.apply_to(job) {
             found.push(Finding::differs(format!(
-                "on a full node it no longer evicts the work of other namespaces; to allow that, run `drover namespace apply -preempt-others {}`",
-                shell::word(namespace)
+                "on a full node it no longer evicts the work of other namespaces; to allow that, run `{}`",
+                drover("namespace apply -preempt-others").argument(namespace)
             )));
         }
         verdict.add("job", &job.name.to_string(), found);

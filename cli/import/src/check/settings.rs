@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use config::{Config, ConfigError, WITHOUT_EFFECT, Written};
+use model::shell::drover;
 use serde_json::{Value, json};
 
 use super::verdict::Finding;
@@ -69,9 +70,9 @@ fn trusting(file: &Value) -> impl Iterator<Item = String> {
     let has_logins = ["service_identity", "task_identity"].iter().any(|key| !file["consul"][key].is_null());
     let advice = |peer: &str, keys: &str| {
         format!(
-            "let {peer} trust them too, by `drover setup {}` with -auth-method and Drover's address in -jwks-url, and \
+            "let {peer} trust them too, by `{}` with -auth-method and Drover's address in -jwks-url, and \
              name that auth method in {keys}",
-            peer.to_lowercase()
+            drover("setup").argument(peer.to_lowercase())
         )
     };
     let all = [

@@ -10,10 +10,11 @@ use commands::console::{Console, Failure, environment};
 use commands::context::{Context, Store, server_name};
 use commands::definition::{Arity, Command};
 use commands::flags;
-use commands::output::shell;
+
 use config::Config;
 use enrollment::{Founded, Founder, Token};
 use model::machine::MachineRole;
+use model::shell::drover;
 use nix::unistd::{User, geteuid};
 use serde_json::{Value, json};
 use std::os::unix::fs::MetadataExt;
@@ -118,13 +119,20 @@ fn as_json(config: &Config, founded: Option<&Founded>, outcome: &Outcome) -> Res
 
 fn next_steps(config: &Config, founded: &Founded) -> Result<String, SetupError> {
     let usual = Config::default().ports;
-    let short = |address: String, port: u16| shell::word(address.trim_end_matches(&format!(":{port}")));
+    let short = |address: String, port: u16| address.trim_end_matches(&format!(":{port}")).to_owned();
     let rpc = short(config.rpc_advertise(config.ports.rpc)?, usual.rpc);
     let http = short(config.http_advertise(config.ports.http)?, usual.http);
     let Founded { ca_pin, management_token, backup_key, join_tokens, .. } = founded;
-    let joins: Vec<_> =
-        join_tokens.iter().map(|token| format!("  drover cluster join {rpc} {}", token.reveal())).collect();
-    let (joins, name) = (joins.join("\n"), context_name(founded));
+    let joins: Vec<_> = join_tokens
+        .iter()
+        .map(|token| format!("  {}", drover("cluster join").argument(&rpc).argument(token.reveal())))
+        .collect();
+    let joins = joins.join("\n");
+    let add = drover("context add")
+        .flag("-ca-pin", ca_pin)
+        .argument(context_name(founded))
+        .argument(http)
+        .argument(management_token);
     Ok(format!(
         "
 Run one of these as root on each of two more machines, within an hour:
@@ -134,7 +142,7 @@ Run one of these as root on each of two more machines, within an hour:
 Run this on your workstation. Its last word is the management token. Leave that out and paste it
 when the command asks, so that it stays out of your shell's history:
 
-  drover context add -ca-pin {ca_pin} {name} {http} {management_token}
+  {add}
 
 Store that line and this backup key away from the cluster. A restore needs both:
 

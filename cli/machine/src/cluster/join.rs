@@ -11,6 +11,7 @@ use commands::definition::{Arity, Command};
 use commands::flags;
 use commands::secret::{self, SecretError};
 use enrollment::{Applicant, Token};
+use model::shell::drover;
 
 /// The longest label of a host name. A token has a longer one.
 const LABEL_MAX: usize = 63;
@@ -64,7 +65,7 @@ async fn run(args: &ClusterJoin, console: Console) -> Result<u8, Failure> {
     for id in &joined.namesakes {
         console.error(format!(
             "Warning: An earlier machine has the same name. If this one has its host volumes, run \"drover node reclaim\". \
-             If it is gone, run \"drover cluster remove {id}\"."
+             If it is gone, run \"{}\".", drover("cluster remove").argument(id)
         ));
     }
     let is_new = !joined.was_member

@@ -10,7 +10,8 @@ use super::network::{self, Addresses, Interfaces};
 use super::text::{self, Place};
 use super::{checks, firewall, presence, systemd};
 use commands::console::Console;
-use commands::output::shell;
+use model::shell::drover;
+
 use config::Config;
 use enrollment::{Grant, MachineDir};
 use std::fs::DirBuilder;
@@ -82,7 +83,7 @@ impl<'a> Setup<'a> {
         if self.flags.no_start || !has_unit {
             let command = match has_unit {
                 true => "systemctl enable --now drover".to_owned(),
-                false => format!("drover agent -config {}", shell::word(&self.dir.path.to_string_lossy())),
+                false => drover("agent").flag("-config", self.dir.path.display()).to_string(),
             };
             let runs = !has_changed && presence::probe(&self.config, &self.machine).await.is_ok();
             return Ok(Outcome {

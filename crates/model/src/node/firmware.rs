@@ -7,6 +7,7 @@ use super::Node;
 use crate::alloc::Leaving;
 use crate::condition::ConditionKind;
 use crate::injected_faults::{self, Bug};
+use crate::shell::drover;
 use crate::{Allocation, TaskGroup};
 
 /// The attribute by which the API shows that a node awaits its admission.
@@ -57,10 +58,10 @@ impl Node {
         };
         format!(
             "Client {} at {} {cause}, so it may be a clone. It starts no group that is \
-             protected or has replace = false. Once nothing runs on the former machine, run `drover node admit {}`.",
+             protected or has replace = false. Once nothing runs on the former machine, run `{}`.",
             self.name,
             self.holder_address(),
-            self.id.short()
+            drover("node admit").argument(self.id.short())
         )
     }
 }

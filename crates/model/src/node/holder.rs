@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::Node;
 use crate::injected_faults::{self, Bug};
+use crate::shell::drover;
 
 /// The most copies that a node lists. One that has left the list still knows that it was refused.
 pub const COPIES_MAX: usize = 16;
@@ -145,22 +146,21 @@ impl Node {
 
     /// Tells an operator of a copy at this address, and what to do.
     pub fn copy_advice(&self, address: &str) -> String {
+        let copies = drover("node copies").argument(self.id.short());
         // The usual advice would remove the data of what is probably the real machine.
         if self.awaits_admission() {
             return format!(
                 "{} The agent at {address} has the same id, and may be that former machine. It is refused, and its \
-                 tasks run on. `drover node copies {}` shows how to give the node back to it.",
-                self.admission_advice(),
-                self.id.short()
+                 tasks run on. `{copies}` shows how to give the node back to it.",
+                self.admission_advice()
             );
         }
         let holder = self.holder_address();
         let caution = if holder == address { SAME_MACHINE_ADVICE } else { "" };
         format!(
             "The agent at {address} is a copy of client {} at {holder}, and starts nothing. {caution}{NEW_ID_ADVICE} \
-             `drover node copies {}` has the other choices.",
-            self.name,
-            self.id.short()
+             `{copies}` has the other choices.",
+            self.name
         )
     }
 }

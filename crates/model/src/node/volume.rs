@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 use crate::job::{Constraint, VolumeKind, VolumeRequest, own_volumes};
+use crate::shell::drover;
 use crate::wire::{Dict, List, wire};
 use crate::{AllocId, Allocation, FeatureLevel, NodeId, TaskGroup, codec};
 
@@ -130,8 +131,8 @@ impl VolumeClaim {
 
     /// The command that deletes the claim, in backticks.
     pub fn release_command(&self, node: NodeId) -> String {
-        let flag = crate::namespace::command_flag(&self.namespace);
-        format!("`drover volume claim delete {flag}{:.8}`", self.id(node))
+        let short_id = format!("{:.8}", self.id(node));
+        format!("`{}`", drover("volume claim delete").namespace(&self.namespace).argument(short_id))
     }
 
     /// The name of the task group.

@@ -2,6 +2,7 @@
 
 use model::condition::{ConditionKind, Conditions, Fault, Subject};
 use model::node::Eligibility;
+use model::shell::drover;
 use model::{Job, Node, NodeStatus};
 use state::State;
 
@@ -71,9 +72,8 @@ pub(super) fn silence(node: &Node) -> Fault {
     let name = &node.name;
     let mut reason = format!("Client {name} has stopped sending heartbeats.");
     if !node.dynamic_volumes.is_empty() || !node.volume_claims.is_empty() {
-        reason += &format!(
-            " If you have reinstalled it, `drover node reclaim {name}` gives it back its host volumes."
-        );
+        let reclaim = drover("node reclaim").argument(name);
+        reason += &format!(" If you have reinstalled it, `{reclaim}` gives it back its host volumes.");
     }
     Fault { kind, reason }
 }

@@ -1,6 +1,7 @@
 //! Says whether an allocation that should run does its work, whatever the cause.
 
 use model::condition::ConditionKind;
+use model::shell::drover;
 use model::{Allocation, ClientStatus, EventKind, TaskEvent, TaskRunState, TaskState};
 use state::State;
 
@@ -111,8 +112,8 @@ impl<'a> Defect<'a> {
                 task.name, task.driver
             ),
             Defect::Address(address) => format!(
-                "{who} has its ports on {address}, which the node no longer has. `drover alloc stop {}` replaces it.",
-                alloc.id.short()
+                "{who} has its ports on {address}, which the node no longer has. `{}` replaces it.",
+                drover("alloc stop").namespace(&alloc.namespace).argument(alloc.id.short())
             ),
             Defect::Check(check) => format!("{who} {}.", check.phrase()),
         }
@@ -158,10 +159,11 @@ pub(super) fn failing_upstreams<'a>(allocs: impl Iterator<Item = &'a Allocation>
 pub(super) fn lost_disk(alloc: &Allocation) -> Option<String> {
     let mut running = alloc.task_states.values().filter(|task| task.state == TaskRunState::Running);
     let why = quoted(&running.find_map(|task| task.lost_disk())?.display_message);
-    let (name, node, id) = (&alloc.name, &alloc.node_name, alloc.id.short());
+    let (name, node) = (&alloc.name, &alloc.node_name);
+    let restart = drover("alloc restart").namespace(&alloc.namespace).argument(alloc.id.short());
     Some(format!(
         "{name} on {node} runs without the data of its predecessor. {why}. Restore the files if you need them; \
-         `drover alloc restart {id}` then clears this."
+         `{restart}` then clears this."
     ))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::job::{Dependency, Hold};
-use model::namespace::command_flag;
+use model::shell::drover;
 use model::{Job, JobKey, TaskGroup};
 use state::{Readiness, State, Unmet};
 
@@ -147,10 +147,9 @@ fn restore(state: &State, job: &Job) -> Option<Notice> {
         return (!state.may_schedule(&job.key())).then(|| Notice::new("restore", Passing, text.to_owned()));
     };
     let text = format!(
-        "Version {version} is newer than the restored backup, and stays until you decide. `drover job revert {}{} \
-         {version}` keeps it, and any other version that you run or revert to replaces it. You can also stop the job.",
-        command_flag(&job.namespace),
-        job.id
+        "Version {version} is newer than the restored backup, and stays until you decide. `{}` \
+         keeps it, and any other version that you run or revert to replaces it. You can also stop the job.",
+        drover("job revert").namespace(&job.namespace).argument(&job.id).argument(version)
     );
     Some(Notice::new("restore", Stopped, text))
 }
@@ -166,9 +165,8 @@ pub(super) fn late_nodes(state: &State, job: &Job) -> Option<Notice> {
     let text = format!(
         "A newer version than the restored backup's may have written this job's data, on a node that has not \
          reported: {names}. Its groups with data wait for that node. To end this wait, run the job's newest \
-         file, or `drover job eval {}{}` for the stored version.",
-        command_flag(&job.namespace),
-        job.id
+         file, or `{}` for the stored version.",
+        drover("job eval").namespace(&job.namespace).argument(&job.id)
     );
     Some(Notice::new("restore", Stopped, text))
 }

@@ -2,6 +2,7 @@
 //! hour.
 
 use model::condition::{ConditionKind, Fault};
+use model::shell::{Suggestion, drover};
 use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, Node};
 use state::State;
 
@@ -28,8 +29,9 @@ pub(super) fn of_node(state: &State, node: &Node) -> Option<Fault> {
     (is_known(state) && node.is_unreachable() && node.is_under_maintenance()).then(|| Fault {
         kind: ConditionKind::Maintenance,
         reason: format!(
-            "Client {0} was drained, and is off. When it is back, run `drover node eligibility -enable {0}`.",
-            node.name
+            "Client {} was drained, and is off. When it is back, run `{}`.",
+            node.name,
+            make_eligible(node)
         ),
     })
 }
@@ -126,8 +128,10 @@ pub(super) fn planned_gap(state: &State, alloc: &Allocation) -> Option<String> {
         || matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown | ClientStatus::Pending);
     (is_away && alloc.client_status != ClientStatus::Failed && state.is_protected(alloc)).then(|| {
         format!(
-            "{} is protected, and waits for {1}, which was drained. `drover node eligibility -enable {1}` ends that.",
-            alloc.name, node.name
+            "{} is protected, and waits for {}, which was drained. `{}` ends that.",
+            alloc.name,
+            node.name,
+            make_eligible(node)
         )
     })
 }
@@ -139,11 +143,14 @@ pub(super) fn is_shutting_down(state: &State, alloc: &Allocation) -> bool {
 }
 
 pub(super) fn held(alloc: &Allocation) -> String {
-    let namespace = model::namespace::command_flag(&alloc.namespace);
     format!(
-        "An operator holds {} stopped on {}. `drover alloc release {namespace}{}` starts it again.",
+        "An operator holds {} stopped on {}. `{}` starts it again.",
         alloc.name,
         alloc.node_name,
-        alloc.id.short()
+        drover("alloc release").namespace(&alloc.namespace).argument(alloc.id.short())
     )
+}
+
+fn make_eligible(node: &Node) -> Suggestion {
+    drover("node eligibility -enable").argument(&node.name)
 }

@@ -1,6 +1,7 @@
 //! Finds a job's last kill for lack of memory, which needs attention although the task may run again.
 
 use model::condition::{ConditionKind, Subject};
+use model::shell::drover;
 use model::{Allocation, EventKind, Job, Task, TaskEvent};
 use state::State;
 
@@ -55,11 +56,11 @@ fn acknowledged(state: &State, job: &Job) -> u64 {
 fn reason(alloc: &Allocation, task: &Task, event: &TaskEvent) -> String {
     let granted = alloc.resources.tasks.get(&task.name);
     let limit_mb = granted.map_or(0, |own| own.memory_mb.max(own.memory_max_mb)).max(hard_limit_mb(task));
-    let namespace = model::namespace::command_flag(&alloc.namespace);
+    let acknowledge = drover("job acknowledge").namespace(&alloc.namespace).argument(&alloc.job_id);
     let victim = if event.kind == EventKind::Terminated { "task" } else { "a process of task" };
     format!(
         "The kernel has killed {victim} {} of {} on {} for lack of memory. The task's limit is {limit_mb} MB. A version \
-         with more memory ends this, and so does `drover job acknowledge {namespace}{}`.",
-        task.name, alloc.name, alloc.node_name, alloc.job_id
+         with more memory ends this, and so does `{acknowledge}`.",
+        task.name, alloc.name, alloc.node_name
     )
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::shell::drover;
 use model::{Allocation, Job, JobType, TaskGroup};
 use sorting::Inserted;
 use state::State;
@@ -102,8 +103,7 @@ pub fn stop_warning(state: &State, job: &Job, wait: &StopWait) -> Option<String>
 }
 
 pub(super) fn remedy(job: &Job) -> String {
-    let namespace = model::namespace::command_flag(&job.namespace);
-    format!("`drover job proceed {namespace}{}` goes on regardless.", job.id)
+    format!("`{}` goes on regardless.", drover("job proceed").namespace(&job.namespace).argument(&job.id))
 }
 
 /// What is wrong with the members that are not starting, if there are any.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::shell::drover;
 use model::{Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobType, Node};
 use state::{Gate, State};
 
@@ -39,10 +40,11 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
              answers, and the regions before this one are done."
         ),
         _ if deployment.status == DeploymentStatus::Blocked => format!(
-            "Version {version} is deployed here and waits for the job's other regions. `drover deployment unblock -region={} {}` \
-             ends the wait.",
-            job.region,
-            deployment.id.short()
+            "Version {version} is deployed here and waits for the job's other regions. `{}` ends the wait.",
+            drover("deployment unblock")
+                .flag("-region=", &job.region)
+                .namespace(&job.namespace)
+                .argument(deployment.id.short())
         ),
         Gate::Canaries if awaits_promotion(state, deployment) => {
             format!("The canaries of version {version} are healthy and wait for promotion.")

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::part::form::{self, Confirm};
 use crate::part::table::{Key, Table};
-use crate::part::text::{card, command, facts, link, timestamp};
+use crate::part::text::{card, facts, link, timestamp};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Need, Page, Session};
 use kinds::{Input, Kind, text_of};
@@ -60,8 +60,7 @@ fn list(cx: &Context, kind: &Kind) -> Result<Html, Interrupt> {
 
 fn one(cx: &Context, kind: &Kind, id: &str, object: &Value) -> Page {
     let (name, label) = (kind.name_of(object), format!("Delete {}", kind.singular));
-    let delete =
-        Confirm { label: &label, action: "object-delete", command: command(&kind.delete_command(), &[id]) };
+    let delete = Confirm { label: &label, action: "object-delete", command: kind.delete_command(id) };
     let body = html! {
         @if let Some(secret) = object["SecretID"].as_str() {
             @let secret = match cx.url.param("secret") {

@@ -3,13 +3,14 @@
 use api::plan::PlanResponse;
 use maud::{Html, html};
 use model::job::defaults::DEFAULT_REGION;
+use model::shell::drover;
 use model::{Job, JobKey};
 use serde_json::{Value, json};
 
 use super::{templates, versions, whatif};
 use crate::call::job_target;
 use crate::health::reason;
-use crate::part::text::{card, command};
+use crate::part::text::{Command, card, command};
 use crate::part::{diff, form};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Page};
@@ -189,7 +190,7 @@ fn plan(cx: &Context) -> Result<Html, Interrupt> {
     let index = plan.job_modify_index.to_string();
     let hidden =
         [("source", &*source), ("variables", &variables), ("namespace", &namespace), ("index", &index)];
-    let command = command("job run", &["-check-index", &index]).line(cx);
+    let command = Command(drover("job run").flag("-check-index", &index)).line(cx);
     let run = html! { div.actions { button.primary title=(command) { "Run" } } };
     let body = html! {
         @if cx.regions.are_several {

@@ -2,12 +2,13 @@
 
 use acl::Capability::AllocExec;
 use maud::{Html, html};
+use model::shell::drover;
 use model::{Allocation, Job};
 
 use super::allocation::{task_state, tasks};
 use crate::part::form;
 use crate::part::table::Table;
-use crate::part::text::{alloc_link, card, command_in, link};
+use crate::part::text::{Command, alloc_link, card, link};
 use crate::{Context, Interrupt, Need, Page, selection, url};
 
 /// The most tasks to choose from. A search by client or allocation reaches the others.
@@ -43,8 +44,14 @@ pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Int
 }
 
 fn terminal(cx: &Context, alloc: &Allocation, task: &str) -> Html {
-    let command =
-        command_in(&alloc.namespace, "alloc exec", &["-task", task, &alloc.id.short(), "/bin/sh"]).line(cx);
+    let command = Command(
+        drover("alloc exec")
+            .namespace(&alloc.namespace)
+            .flag("-task", task)
+            .argument(alloc.id.short())
+            .argument("/bin/sh"),
+    )
+    .line(cx);
     html! {
         section.card data-script="terminal" data-allocation=(alloc.id) data-task=(task) {
             form.tools {

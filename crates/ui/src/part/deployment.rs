@@ -2,13 +2,14 @@
 
 use acl::Capability::{FailDeployment, PauseDeployment, PromoteDeployment, SubmitJob, UnblockDeployment};
 use maud::{Html, html};
+use model::shell::drover;
 use model::{Deployment, DeploymentStatus, Job};
 use scheduler::explain::awaits_promotion;
 
 use super::form::{self, Confirm};
 use super::mark::mark;
 use super::table::Table;
-use super::text::{card, command_in, time};
+use super::text::{Command, card, time};
 use super::usage::{bar, percent};
 use crate::{Context, url};
 
@@ -81,7 +82,7 @@ pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Html {
 fn actions(cx: &Context, deployment: &Deployment) -> Html {
     let (id, namespace) = (deployment.id.text(), &deployment.namespace);
     let command =
-        |verb: &str| command_in(namespace, &format!("deployment {verb}"), &[&deployment.id.short()]);
+        |verb| Command(drover("deployment").with(verb).namespace(namespace).argument(deployment.id.short()));
     let hidden = [("deployment", id.as_str())];
     let paused = deployment.status == DeploymentStatus::Paused;
     let (label, verb) = if paused { ("Resume deployment", "resume") } else { ("Pause deployment", "pause") };

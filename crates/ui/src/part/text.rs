@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use maud::{Html, ToHtml, html};
+use model::shell::{Suggestion, drover};
 use model::{AllocId, EvalId, JobKey, NodeId};
 
 use crate::{Context, Need, url};
@@ -113,37 +114,24 @@ pub(crate) fn megahertz(amount: i64) -> String {
 }
 
 /// A command line without its region, which only the context knows.
-pub(crate) struct Command {
-    words: String,
-    /// Quoted, each with a space before it.
-    arguments: String,
-}
+pub(crate) struct Command(pub(crate) Suggestion);
 
 impl Command {
     /// The line, safe to paste into a shell. It names the region if there are several.
     pub(crate) fn line(&self, cx: &Context) -> String {
-        let region = cx.region_among_several().map(|region| quoted(&["-region", region]));
-        format!("drover {}{}{}", self.words, region.unwrap_or_default(), self.arguments)
+        match cx.region_among_several() {
+            Some(region) => self.0.clone().flag("-region", region).to_string(),
+            None => self.0.to_string(),
+        }
     }
 }
 
 /// `words` are ours, `arguments` may be a user's.
-pub(crate) fn command(words: &str, arguments: &[&str]) -> Command {
-    Command { words: words.to_owned(), arguments: quoted(arguments) }
+pub(crate) fn command(words: &'static str, arguments: &[&str]) -> Command {
+    Command(drover(words).arguments(arguments))
 }
 
 /// The same for an object in a namespace.
-pub(crate) fn command_in(namespace: &str, words: &str, arguments: &[&str]) -> Command {
-    let flag: &[&str] =
-        if namespace == model::id::DEFAULT_NAMESPACE { &[] } else { &["-namespace", namespace] };
-    command(words, &[flag, arguments].concat())
-}
-
-fn quoted(arguments: &[&str]) -> String {
-    let plain =
-        |word: &str| word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./=".contains(letter));
-    arguments.iter().fold(String::new(), |line, word| match plain(word) {
-        true => format!("{line} {word}"),
-        false => format!("{line} '{}'", word.replace('\'', r"'\''")),
-    })
+pub(crate) fn command_in(namespace: &str, words: &'static str, arguments: &[&str]) -> Command {
+    Command(drover(words).namespace(namespace).arguments(arguments))
 }

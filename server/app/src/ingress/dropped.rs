@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::ingress::Tag;
 use model::ingress::{ACKNOWLEDGED, NAMESPACE};
+use model::shell::drover;
 use model::{Job, JobKey, Variable};
 use sorting::Inserted;
 use state::{Answer, Operation, State};
@@ -76,10 +77,11 @@ impl Site {
         // What the job still asks for is refused.
         let dropped = last_versions.into_iter().filter(|(_, version)| *version != job.version);
         dropped.map(|((host, path), version)| {
-            let (id, namespace) = (&job.id, &job.namespace);
+            let id = &job.id;
+let acknowledge = drover("job acknowledge").flag("-namespace", &job.namespace).argument(id);
             let reason = format!(
                 "Visitors of {host}{path} get 404, because the job {id:?} has asked for it only up to version {version}. \
-                 If that is meant, run `drover job acknowledge -namespace {namespace} {id}`."
+                 If that is meant, run `{acknowledge}`."
             );
             (host, reason)
         })

@@ -11,6 +11,7 @@ use model::ingress::{
     self, ACCOUNT, CERTIFICATES, Finding, Findings, NAMESPACE, ORDERS, PROXY_JOB, REPORTS, Report, SETTINGS,
     path_of,
 };
+use model::shell::drover;
 use model::{Job, Node};
 use sorting::Inserted;
 use state::State;
@@ -156,10 +157,12 @@ impl Site {
             self.stored.order(name).filter(|order| host.is_registered() && !order.error.is_empty());
         let order = failed_order.map(|order| {
             let reason = format!(
-                "The order for {about} has failed: {}. An operator repeats it at once with `drover var put -force \
-                 -namespace {NAMESPACE} {} at=0`.",
+                "The order for {about} has failed: {}. An operator repeats it at once with `{}`.",
                 order.error.trim_end_matches('.'),
-                path_of(ORDERS, name)
+                drover("var put -force")
+                    .flag("-namespace", NAMESPACE)
+                    .argument(path_of(ORDERS, name))
+                    .argument("at=0")
             );
             condition(ConditionKind::OrderFailed, order.since, reason)
         });

@@ -10,6 +10,7 @@ use api::query::percent_encode;
 use http::StatusCode;
 use model::NodeId;
 use model::id::AllocId;
+use model::shell::drover;
 use proto::fs_request::{FsRequest, error_status};
 use serde::Serialize;
 
@@ -162,10 +163,9 @@ pub(crate) async fn admit(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
     let id = target_node(app, request.param("node_id"), ApiError::Refused)?;
     if let Some(other) = app.state().node(id).and_then(|node| node.copies.first()) {
         return Err(ApiError::Refused(format!(
-            "the agent at {} has this node's id too, and may run the same tasks; decide about it first with \
-             `drover node copies {}`",
+            "the agent at {} has this node's id too, and may run the same tasks; decide about it first with `{}`",
             other.address,
-            id.short()
+            drover("node copies").argument(id.short())
         )));
     }
     ask_node(app, request, id).await

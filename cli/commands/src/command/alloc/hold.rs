@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::allocations::Allocation;
 use api::client::AllocStopResponse;
 use api::evaluations::Evaluation;
-use model::namespace::command_flag;
+use model::shell::drover;
 use model::{ClientStatus, EvalStatus};
 use serde_json::json;
 
@@ -62,8 +62,8 @@ async fn hold(args: &AllocHold, console: Console) -> Result<u8, Failure> {
         ));
     }
     console.line(format!(
-        "{name} is held stopped on {node}. To start it again, run `drover alloc release {}{shown}`",
-        command_flag(&alloc.namespace)
+        "{name} is held stopped on {node}. To start it again, run `{}`",
+        drover("alloc release").namespace(&alloc.namespace).argument(&shown)
     ));
     Ok(0)
 }
@@ -81,7 +81,7 @@ async fn release(args: &AllocHold, console: Console) -> Result<u8, Failure> {
     }
     let held = fetch_alloc(&client, &id).await?;
     let explain =
-        format!("`drover job explain {}{}` says why.", command_flag(&held.namespace), visible(&held.job_id));
+        format!("`{}` says why.", drover("job explain").namespace(&held.namespace).argument(&held.job_id));
     if held.next_allocation.is_empty() {
         console.error(format!("{} is released, and has no replacement yet. {explain}", visible(&held.name)));
         return Ok(2);

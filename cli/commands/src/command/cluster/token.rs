@@ -1,6 +1,7 @@
 //! `cluster token`: create, list and revoke join tokens.
 
 use api::machines::JoinToken;
+use model::shell::drover;
 use serde_json::{Value, json};
 
 use crate::args::{Format, General};
@@ -82,7 +83,7 @@ async fn create(args: &TokenCreate, console: Console) -> Result<u8, Failure> {
         "Token {} has the role {} and expires at {expiry}. Run this as root on {machines}:\n",
         token.id, token.role
     ));
-    console.line(format!("  drover cluster join {} {}", output::shell::word(&token.address), token.token));
+    console.line(format!("  {}", drover("cluster join").argument(&token.address).argument(&token.token)));
     Ok(0)
 }
 

@@ -5,7 +5,7 @@ use crate::context::{ContextError, Store};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use crate::http::ApiClient;
-use crate::output::shell;
+use model::shell;
 
 flags! {
     struct ContextEnv {

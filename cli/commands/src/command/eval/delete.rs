@@ -9,6 +9,7 @@ use crate::{find, flags};
 use api::actions::{EvalCount, EvalDeleteRequest, EvalsDeleted};
 use api::evaluations::Evaluation;
 use api::operator::SchedulerAnswer;
+use model::shell::drover;
 
 flags! {
     #[derive(Debug)]
@@ -72,10 +73,8 @@ async fn require_paused_broker(client: &ApiClient, console: Console) -> Result<(
         return Ok(());
     }
     let hint = |when: &str, verb: &str, on: bool| {
-        format!(
-            "{when} {verb} the eval broker by running \"drover operator scheduler set-config \
-             -pause-eval-broker={on}\""
-        )
+        let set = drover("operator scheduler set-config").flag("-pause-eval-broker=", on);
+        format!("{when} {verb} the eval broker by running \"{set}\"")
     };
     console.line(hint("To delete evaluations you must first", "pause", true));
     console.line(hint("After the deletion is complete,", "unpause", false));

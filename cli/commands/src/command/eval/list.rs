@@ -8,6 +8,7 @@ use crate::flags;
 use crate::http::ApiClient;
 use crate::view;
 use api::evaluations::Evaluation;
+use model::shell::drover;
 use serde_json::Value;
 use sorting::SliceOrder;
 
@@ -57,7 +58,7 @@ async fn run(args: &EvalList, console: Console) -> Result<u8, Failure> {
         return Ok(0);
     }
     console.line(view::eval::table(&evals, args.verbose));
-    print_page(console, "eval list", &meta);
+    print_page(console, drover("eval list"), &meta);
     Ok(0)
 }
 

@@ -9,11 +9,12 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use crate::http::{ApiClient, Whole, path_segment};
-use crate::output::{self, Color, Paint, shell};
+use crate::output::{self, Color, Paint};
 use crate::view;
 use api::evaluations::Metric;
 use api::plan::PlanResponse;
 use model::JobType;
+use model::shell::{Suggestion, drover};
 use serde_json::{Value, json};
 use sorting::Inserted;
 use std::collections::BTreeMap;
@@ -132,42 +133,42 @@ fn print_plan(
 }
 
 fn print_index(console: Console, args: &JobPlan, index: u64) {
-    let (flags, paint) = (run_flags(args), console.paint());
+    let (run, paint) = (run_command(args, index), console.paint());
     let bold = paint.part(Color::Bold, &format!("Job Modify Index: {index}"));
     console.line(format!("{}{bold}", paint.begin(Color::Reset)));
     console.line(format!(
-        "To submit the job with version verification run:\n\ndrover job run -check-index {index} {flags}{}\n\n\
+        "To submit the job with version verification run:\n\n{run}\n\n\
          The job is then only run if it has not changed since: its Job Modify Index must\n\
-         still be {index}, so that what happens is what this plan says.",
-        shell::word(&args.path)
+         still be {index}, so that what happens is what this plan says."
     ));
 }
 
-/// The flags that `job run` needs to parse the file the same way, and to send the job to the same place.
-fn run_flags(args: &JobPlan) -> String {
-    let mut flags = String::new();
-    let General { address, context, region, namespace, .. } = &args.general;
+/// The `job run` that parses the file the same way, and sends the job to the same place.
+fn run_command(args: &JobPlan, index: u64) -> Suggestion {
+    let mut run = drover("job run").flag("-check-index", index).argument(&args.path);
+    let (General { address, context, region, namespace, .. }, source) = (&args.general, &args.source);
     for (name, value) in
-        [("address", address), ("context", context), ("region", region), ("namespace", namespace)]
+        [("-address=", address), ("-context=", context), ("-region=", region), ("-namespace=", namespace)]
     {
-        flags.extend(value.as_deref().map(|value| format!("-{name}={} ", shell::word(value))));
+        run = value.iter().fold(run, |run, value| run.flag(name, value));
     }
-    if args.force {
-        flags.push_str("-force ");
-    }
-    if args.source.json {
-        flags.push_str("-json ");
-    }
-    if args.source.hcl2_strict == Some(false) {
-        flags.push_str("-hcl2-strict=false ");
+    for (switch, is_set) in [
+        ("-force", args.force),
+        ("-json", source.json),
+        ("-hcl2-strict=false", source.hcl2_strict == Some(false)),
+    ] {
+        if is_set {
+            run = run.with(switch);
+        }
     }
     // Keep the given order, because the last value of a variable wins.
-    let source = &args.source;
     for files in 0..=source.var_file.len() {
-        flags.extend(source.vars_after(files).map(|value| format!("-var={} ", shell::word(value))));
-        flags.extend(source.var_file.get(files).map(|path| format!("-var-file={} ", shell::word(path))));
+        run = source.vars_after(files).fold(run, |run, value| run.flag("-var=", value));
+        if let Some(path) = source.var_file.get(files) {
+            run = run.flag("-var-file=", path);
+        }
     }
-    flags
+    run
 }
 
 fn dry_run(answer: &PlanResponse, system: bool, paint: Paint) -> String {

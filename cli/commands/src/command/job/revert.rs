@@ -11,6 +11,7 @@ use api::job::Job;
 use api::job_actions::RevertRequest;
 use api::jobs::{JobVersions, RegisterResponse};
 use model::ErrorCode;
+use model::shell::drover;
 
 flags! {
     #[derive(Debug)]
@@ -52,9 +53,9 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
         }
         Err(error) if previous_release => Err(Failure::because("Error reverting the job", &error)),
         Err(_) if current(&client, &path).await == Some(number) => Err(Failure::new(format!(
-            "Job {:?} is at version {number} already. 'drover job history {}' lists its versions.",
+            "Job {:?} is at version {number} already. `{}` lists its versions.",
             stub.id,
-            crate::output::visible(&stub.id)
+            drover("job history").namespace(&stub.namespace).argument(&stub.id)
         ))),
         Err(error) if error.has_code(ErrorCode::UnknownJobVersion) => {
             Err(Failure::because("Error retrieving job versions", &error))

@@ -3,6 +3,7 @@
 mod apply;
 mod unset;
 
+use crate::args::help_pointer;
 use crate::console::Failure;
 use crate::definition::Command;
 
@@ -16,7 +17,8 @@ pub(super) fn command() -> Command {
 fn name<'a>(given: Option<&'a str>, command: &str) -> Result<&'a str, Failure> {
     given.filter(|name| !name.is_empty()).ok_or_else(|| {
         Failure::new(format!(
-            "A version tag name is required\nFor additional help try 'drover job tag {command} -help'"
+            "A version tag name is required\n{}",
+            help_pointer(&format!("job tag {command}"))
         ))
     })
 }

@@ -13,6 +13,7 @@ use crate::{find, view};
 use api::explain::{GroupExplanation, JobExplanation, Outlook};
 use api::job::Job;
 use model::job::ChangeMode;
+use model::shell::drover;
 use std::time::Duration;
 use suspects::Suspects;
 
@@ -60,10 +61,10 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let ended = tokio::time::timeout(limit, work).await;
     ended.map_err(|_| {
         let first = format!(
-            "Job {:?} did not reach its desired allocations within {} s; try: drover job explain {}",
+            "Job {:?} did not reach its desired allocations within {} s; try: {}",
             stub.id,
             limit.as_secs_f64(),
-            visible(&stub.id)
+            drover("job explain").namespace(&stub.namespace).argument(&stub.id)
         );
         Failure::new([vec![first], waits].concat().join("\n"))
     })??;

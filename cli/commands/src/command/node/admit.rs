@@ -2,6 +2,7 @@
 
 use api::nodes::Node;
 use model::node::firmware::AWAITS_ADMISSION;
+use model::shell::drover;
 use serde_json::{Value, json};
 
 use crate::args::General;
@@ -35,9 +36,9 @@ async fn run(args: &NodeAdmit, console: Console) -> Result<u8, Failure> {
     let short_id = output::id(&id, false);
     if let Some(other) = node.known_copies.iter().flatten().next() {
         return Err(Failure::new(format!(
-            "The agent at {} has this node's id too, and may run the same tasks. Decide about it first with \
-             `drover node copies {short_id}`.",
-            output::visible(&other.address)
+            "The agent at {} has this node's id too, and may run the same tasks. Decide about it first with `{}`.",
+            output::visible(&other.address),
+            drover("node copies").argument(&short_id)
         )));
     }
     if !node.attributes.contains_key(AWAITS_ADMISSION) {

@@ -12,6 +12,7 @@ use crate::output;
 use api::actions::{DrainSpec, DrainedJob, NodeUpdateDrainRequest};
 use api::allocations::Allocation;
 use api::nodes::Node;
+use model::shell::drover;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -187,7 +188,8 @@ pub(crate) async fn monitor_drain(
                 say(
                     console,
                     &format!(
-                        "The machine may restart now. Afterwards, run `drover node eligibility -enable {id}`"
+                        "The machine may restart now. Afterwards, run `{}`",
+                        drover("node eligibility -enable").argument(id)
                     ),
                 );
                 return Ok(0);

@@ -6,6 +6,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use api::actions::NodeUpdateEligibilityRequest;
+use model::shell::drover;
 use serde_json::Value;
 
 flags! {
@@ -45,8 +46,9 @@ async fn run(args: &NodeEligibility, console: Console) -> Result<u8, Failure> {
             return failure;
         }
         let message = format!(
-            "{}\nTo cancel the drain and make the node eligible, run `drover node drain -disable {id}`",
-            failure.message
+            "{}\nTo cancel the drain and make the node eligible, run `{}`",
+            failure.message,
+            drover("node drain -disable").argument(&id)
         );
         Failure { message, ..failure }
     })?;

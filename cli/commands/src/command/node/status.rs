@@ -11,6 +11,7 @@ use api::allocations::{AllocStub, Allocation};
 use api::client::HostStats;
 use api::nodes::{Node, NodeStub};
 use model::ClientStatus;
+use model::shell::drover;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -128,8 +129,8 @@ async fn list(
     }
     if !meta.next_token.is_empty() {
         console.line(format!(
-            "\nResults have been paginated. To get the next page run:\n\n  drover node status -page-token {}",
-            meta.next_token
+            "\nResults have been paginated. To get the next page run:\n\n  {}",
+            drover("node status").flag("-page-token", &meta.next_token)
         ));
     }
     Ok(0)

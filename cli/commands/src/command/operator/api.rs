@@ -5,7 +5,7 @@ use crate::console::{Console, Failure, client, connection};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, Request};
-use crate::output::shell::quoted;
+use model::shell::word;
 use std::io::Read;
 
 /// Maximum request body size in bytes.
@@ -161,9 +161,9 @@ fn curl(
         ("key", &tls.client_key),
     ];
     let files = files.iter().filter(|(_, path)| !path.is_empty());
-    lines.extend(files.map(|(flag, path)| format!("--{flag} {}", quoted(path))));
+    lines.extend(files.map(|(flag, path)| format!("--{flag} {}", word(path))));
     lines.extend(tls.skip_verify.then(|| "--insecure".to_owned()));
-    lines.extend(headers.iter().map(|(name, value)| format!("-H {}", quoted(&format!("{name}: {value}")))));
+    lines.extend(headers.iter().map(|(name, value)| format!("-H {}", word(&format!("{name}: {value}")))));
     lines.push(url.to_owned());
     lines.join(" \\\n  ")
 }

@@ -9,6 +9,7 @@ use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, view};
 use api::services::{NamespaceServices, ServiceRegistration};
+use model::shell::drover;
 use serde_json::Value;
 use std::io::IsTerminal;
 
@@ -63,7 +64,7 @@ async fn run(args: &ServiceInfo, console: Console) -> Result<u8, Failure> {
     } else {
         console.line(view::service::table(&found));
     }
-    print_page(console, &format!("service info {}", args.name), &meta);
+    print_page(console, drover("service info").argument(&args.name), &meta);
     Ok(0)
 }
 

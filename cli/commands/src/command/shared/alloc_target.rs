@@ -6,6 +6,7 @@ use crate::find;
 use crate::http::{ApiClient, path_segment};
 use api::allocations::{AllocStub, Allocation};
 use model::ClientStatus;
+use model::shell;
 
 /// The user's selection of an allocation.
 pub(crate) struct Target<'a> {
@@ -27,7 +28,7 @@ impl Target<'_> {
         let stub = if self.of_job {
             of_job(client, self.named, self.group.unwrap_or_default()).await?
         } else {
-            let advice = format!("Write '-job {}' to use one of its allocations.", self.named);
+            let advice = format!("Write `-job {}` to use one of its allocations.", shell::word(self.named));
             find::alloc_with_advice(client, self.named, verbose, now_ns(), &advice).await?
         };
         let client = client.in_namespace(&stub.namespace);

@@ -9,6 +9,7 @@ use crate::http::ApiClient;
 use crate::{output, view};
 use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
 use model::node::DynamicVolume;
+use model::shell::drover;
 use std::io::IsTerminal;
 
 flags! {
@@ -93,9 +94,7 @@ async fn twin_of(client: &ApiClient, new: &DynamicVolume) -> Option<DynamicVolum
 async fn warn_of_twins(client: &ApiClient, console: Console, new: &DynamicVolume) {
     if twin_of(client, new).await.is_some() {
         console.error(format!(
-            "Warning: Another node has a volume {:?} already, and the two share no data. If you wanted only one, run \
-             `drover volume delete -type host -namespace {} {}`",
-            new.name, new.namespace, new.id
+            "Warning: Another node has a volume {:?} already, and the two share no data. If you wanted only one, run `{}`", new.name, drover("volume delete -type host").flag("-namespace", &new.namespace).argument(&new.id)
         ));
     }
 }

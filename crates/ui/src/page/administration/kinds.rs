@@ -1,7 +1,9 @@
 //! The objects that the administration pages edit, described by their routes and fields.
 
+use model::shell::drover;
 use serde_json::Value;
 
+use crate::part::text::Command;
 use crate::url::encode;
 
 /// How a field of the API is edited.
@@ -130,8 +132,8 @@ impl Kind {
     }
 
     /// The words of the command that deletes an object.
-    pub(crate) fn delete_command(&self) -> String {
-        format!("{} delete", self.command)
+    pub(crate) fn delete_command(&self, id: &str) -> Command {
+        Command(drover(self.command).with("delete").argument(id))
     }
 
     pub(crate) fn list_url(&self) -> String {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::ingress::{self, AllowList, InvalidTag, Options, Tag};
 use model::Job;
 use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
+use model::shell::drover;
 use sorting::Inserted;
 use state::State;
 
@@ -159,9 +160,8 @@ pub(super) fn warnings(app: &App, job: &Job) -> Vec<String> {
     let logins: BTreeSet<_> =
         lists().flat_map(|tags| Tag::all(tags)).filter_map(|(_, tag)| tag.options.ok()?.logins).inserted();
     warnings.extend(logins.iter().filter(|path| state.variable(namespace, path).is_none()).map(|path| {
-        format!(
-            "a route stays closed until its variable exists: `drover var put -namespace {namespace} {path} USER=PASSWORD`"
-        )
+        let put = drover("var put").flag("-namespace", namespace).argument(path).argument("USER=PASSWORD");
+        format!("a route stays closed until its variable exists: `{put}`")
     }));
     warnings
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use acl::{Capability, Rights, Workload};
 use mistakes::{Review, VariableRead, suggestion};
 use model::job::mistake::{Mistake, Owner};
+use model::shell::drover;
 use model::{DeploymentStatus, Job};
 use scheduler::explain::{Outlook, notices};
 use state::State;
@@ -64,9 +65,11 @@ impl Jobs<'_> {
         if !tasks.may(&state, read.owner, read, Capability::Read) {
             return warn(&|| {
                 format!(
-                    "it may not read the variable {path:?}. Use the path \"nomad/jobs/{id}\", or give the job a policy with: \
-                 drover acl policy apply -namespace={} -job={id} NAME FILE",
-                    job.namespace
+                    "it may not read the variable {path:?}. Use the path \"nomad/jobs/{id}\", or give the job a policy with: {}",
+                    drover("acl policy apply")
+                        .flag("-namespace=", &job.namespace)
+                        .flag("-job=", id)
+                        .arguments(["NAME", "FILE"])
                 )
             });
         }
@@ -112,8 +115,9 @@ impl Jobs<'_> {
         };
         let text = format!(
             "The job is unchanged, so the failed deployment of version {} is not tried again. `drover job run -force` \
-             deploys it anew, and `drover job eval -force-reschedule {}` replaces only its failed allocations",
-            old.version, job.id
+             deploys it anew, and `{}` replaces only its failed allocations",
+            old.version,
+            drover("job eval -force-reschedule").namespace(&job.namespace).argument(&job.id)
         );
         caller.read_of_jobs(&job.namespace, vec![text])
     }

@@ -111,7 +111,9 @@ fn inert(text: &str, bytes_max: usize) -> String {
     let mut line = String::new();
     for character in text.chars() {
         let character = match character {
-            '`' => '\'',
+            // A shell's own quote around a command would undo the quotes of the names in it.
+            '`' if line.ends_with(' ') => '‘',
+            '`' => '’',
             '<' => '‹',
             '>' => '›',
             _ if character.is_control() => ' ',

@@ -6,6 +6,7 @@ use acl::Capability;
 use catalog::intentions::{lack_of_instances, verdict};
 use model::Job;
 use model::mesh::GATEWAY_TAKES_NO_CALLS;
+use model::shell::drover;
 use sorting::Inserted;
 use state::State;
 
@@ -38,11 +39,11 @@ impl Mesh<'_> {
             if own.contains(destination) || state.has_mesh_service(destination) {
                 let why = sentence(source, destination, &denial(&state, source, destination)?);
                 let is_apart = state.mesh_owner(destination).is_some_and(|owner| owner != job.namespace);
-                let flag =
-                    if is_apart { format!("-source-namespace={} ", job.namespace) } else { String::new() };
-                return Some(format!(
-                    "{why} To allow it, run: drover intention create {flag}{source} {destination}"
-                ));
+                let mut create = drover("intention create").argument(source).argument(destination);
+                if is_apart {
+                    create = create.flag("-source-namespace=", &job.namespace);
+                }
+                return Some(format!("{why} To allow it, run: {create}"));
             }
             if state.services_everywhere(destination).any(|service| reads(&service.namespace)) {
                 return Some(sentence(source, destination, "that service has no connect block"));

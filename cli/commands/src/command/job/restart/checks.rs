@@ -7,6 +7,7 @@ use api::allocations::Allocation;
 use api::client::CheckStatus;
 use api::explain::JobExplanation;
 use model::job::{HealthCheck, OnUpdate};
+use model::shell::drover;
 use sorting::{Inserted, SliceOrder};
 
 use super::PAUSE;
@@ -136,6 +137,7 @@ pub(super) async fn until_passing(
     }
     let id = output::id(id, verbose);
     Err(Failure::new(format!(
-        "Allocation {id:?} does not pass its checks after its restart; see `drover alloc checks {id}`"
+        "Allocation {id:?} does not pass its checks after its restart; see `{}`",
+        drover("alloc checks").argument(&id)
     )))
 }

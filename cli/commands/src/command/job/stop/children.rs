@@ -3,6 +3,7 @@
 use api::jobs::{DeregisterResponse, JobStub};
 use futures::{StreamExt, TryStreamExt, stream};
 use model::JobStatus;
+use model::shell::drover;
 
 use crate::console::{Console, Failure};
 use crate::find;
@@ -49,11 +50,9 @@ pub(super) async fn tell_what_goes_on(client: &ApiClient, console: Console, pare
         }
         Err(_) => "any children that it has go on".to_owned(),
     };
-    let (id, namespace) = (visible(&parent.id), model::namespace::command_flag(&parent.namespace));
-    console.error(format!(
-        "Job \"{id}\" launches nothing more, but {what}. To end them too, run `drover job stop \
-         {namespace}-children {id}`"
-    ));
+    let id = visible(&parent.id);
+    let stop = drover("job stop").namespace(&parent.namespace).with("-children").argument(&parent.id);
+    console.error(format!("Job \"{id}\" launches nothing more, but {what}. To end them too, run `{stop}`"));
 }
 
 /// With `purge` in the query, it also removes the children that have ended.

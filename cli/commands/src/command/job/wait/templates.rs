@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::allocations::AllocStub;
 use api::client::AllocTemplates;
 use futures::future::join_all;
-use model::namespace::command_flag;
+use model::shell::drover;
 use model::{ClientStatus, DesiredStatus, ErrorCode};
 
 use crate::console::Failure;
@@ -51,10 +51,11 @@ impl Nodes {
                 if templates.lacks_data {
                     return Err(Failure::new(format!(
                         "A template of {} cannot be rendered with the present data, so its task runs on with the former \
-                         values. Within ten seconds, `drover alloc status {}{}` says what is missing.",
+                         values. Within ten seconds, `{}` says what is missing.",
                         visible(&alloc.name),
-                        command_flag(&alloc.namespace),
-                        output::id(&alloc.id, false)
+                        drover("alloc status")
+                            .namespace(&alloc.namespace)
+                            .argument(output::id(&alloc.id, false))
                     )));
                 }
                 self.current.insert(alloc.id.clone());

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::allocations::Allocation;
 use api::explain::JobExplanation;
 use api::whatif::{Move, Unplaced, WhatIf};
+use model::shell::drover;
 use sorting::Inserted;
 use tokio::time::Instant;
 
@@ -73,8 +74,8 @@ fn data_warning(one: &Move, is_unprotected: bool) -> Option<String> {
     let data = one.left_behind.as_ref()?.join(", ");
     Some(match one.pinned_by.as_ref().filter(|_| !is_unprotected) {
         Some(claim) => format!(
-            "{name} is protected, and stays on this node with its {data}. `drover volume claim delete \
-             -namespace={namespace} {claim:.8}` lets it move without that data"
+            "{name} is protected, and stays on this node with its {data}. `{}` lets it move without that data",
+            drover("volume claim delete").flag("-namespace=", namespace).argument(format_args!("{claim:.8}"))
         ),
         None => format!(
             "If group {group:?} of job {job_id:?} in namespace {namespace:?} moves, this data stays behind: {data}"

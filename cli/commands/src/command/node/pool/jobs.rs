@@ -6,6 +6,7 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::view;
 use api::jobs::JobStub;
+use model::shell::drover;
 
 pub(super) fn command() -> Command {
     Command::new("jobs", "List the jobs of a node pool", run)
@@ -29,6 +30,6 @@ async fn run(args: &NodePoolMembers, console: Console) -> Result<u8, Failure> {
             args.general.connection(crate::console::environment).namespace == "*",
         ));
     }
-    print_page(console, &format!("node pool jobs {}", args.name), &meta);
+    print_page(console, drover("node pool jobs").argument(&args.name), &meta);
     Ok(0)
 }

@@ -6,6 +6,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::view;
 use api::node_pools::NodePool;
+use model::shell::drover;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List node pools", run).example("-json").arity(Arity::none())
@@ -27,7 +28,7 @@ async fn run(args: &ListArgs, console: Console) -> Result<u8, Failure> {
         None if pools.is_empty() => console.line("No node pools"),
         None => {
             console.line(view::node_pool::list(&pools));
-            print_page(console, "node pool list", &meta);
+            print_page(console, drover("node pool list"), &meta);
         }
     }
     Ok(0)

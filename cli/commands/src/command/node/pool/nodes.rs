@@ -6,6 +6,7 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::{output, view};
 use api::nodes::NodeStub;
+use model::shell::drover;
 
 pub(super) fn command() -> Command {
     Command::new("nodes", "List the nodes of a node pool", run)
@@ -27,6 +28,6 @@ async fn run(args: &NodePoolMembers, console: Console) -> Result<u8, Failure> {
         let columns = view::node::Columns { verbose: args.verbose, ..view::node::Columns::default() };
         console.line(output::list(&view::node::rows(&nodes, columns)));
     }
-    print_page(console, &format!("node pool nodes {}", args.name), &meta);
+    print_page(console, drover("node pool nodes").argument(&args.name), &meta);
     Ok(0)
 }

@@ -4,8 +4,9 @@
 
 use super::DESCRIPTION;
 use super::settings::Settings;
-use crate::output::shell;
+
 use model::ingress::{ACME_JOB, ALLOW, NAMESPACE, PROXY_JOB, SETTINGS};
+use model::shell::drover;
 use serde_json::json;
 
 pub(super) const POLICY: &str = include_str!("proxy.policy.hcl");
@@ -13,17 +14,23 @@ pub(super) const POLICY: &str = include_str!("proxy.policy.hcl");
 /// A shell script that writes the files into its directory, and applies them as the command does.
 pub(super) fn script(settings: &Settings) -> String {
     let stored = json!({"Items": settings.stored.items()});
+    let in_namespace = |words| drover(words).flag("-namespace", NAMESPACE);
+    let put = |path, items| in_namespace("var put -force").argument(path).argument(items).to_string();
     [
         "#!/bin/sh\nset -e\n".to_owned(),
         format!("cat >{PROXY_JOB}.policy.hcl <<'FILE'\n{POLICY}FILE\n"),
         format!("cat >{PROXY_JOB}.nomad.hcl <<'FILE'\n{}FILE\n", job(settings)),
         format!("cat >{SETTINGS}.json <<'FILE'\n{stored:#}\nFILE\n"),
-        format!("drover namespace apply -description {} {NAMESPACE}", shell::word(DESCRIPTION)),
-        format!("drover var put -force -namespace {NAMESPACE} {ALLOW} list={}", shell::word(&settings.allow)),
-        format!("drover var put -force -namespace {NAMESPACE} {SETTINGS} @{SETTINGS}.json"),
-        format!("drover acl policy apply -namespace {NAMESPACE} -job {PROXY_JOB} {PROXY_JOB} {PROXY_JOB}.policy.hcl"),
-        format!("drover job run {PROXY_JOB}.nomad.hcl"),
-        format!("# After release 0.5.0, also run: drover job stop -purge -namespace {NAMESPACE} {ACME_JOB}"),
+        drover("namespace apply").flag("-description", DESCRIPTION).argument(NAMESPACE).to_string(),
+        put(ALLOW, format!("list={}", settings.allow)),
+        put(SETTINGS, format!("@{SETTINGS}.json")),
+        in_namespace("acl policy apply")
+            .flag("-job", PROXY_JOB)
+            .argument(PROXY_JOB)
+            .argument(format!("{PROXY_JOB}.policy.hcl"))
+            .to_string(),
+        drover("job run").argument(format!("{PROXY_JOB}.nomad.hcl")).to_string(),
+        format!("# After release 0.5.0, also run: {}", in_namespace("job stop -purge").argument(ACME_JOB)),
     ]
     .join("\n")
 }

@@ -7,6 +7,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use api::csi::Snapshots;
+use model::shell;
 
 const PER_PAGE: u32 = 30;
 
@@ -49,8 +50,8 @@ async fn run(args: &SnapshotList, console: Console) -> Result<u8, Failure> {
     console.line(super::table(&found.snapshots.unwrap_or_default()));
     if !found.next_token.is_empty() {
         console.line(format!(
-            "\nResults have been paginated. To get the next page, add -page-token {:?}",
-            found.next_token
+            "\nResults have been paginated. To get the next page, add -page-token {}",
+            shell::word(&found.next_token)
         ));
     }
     Ok(0)
