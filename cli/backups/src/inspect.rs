@@ -137,7 +137,7 @@ mod tests {
             (&b"x"[..], "damaged at offset 0: not a snapshot"),
             (
                 b"DRVRSNP\x64",
-                "it needs feature level 99, and this program knows only level 8; use a newer release",
+                "it needs feature level 99, and this program knows only level 9; use a newer release",
             ),
             (b"DRVRSNP\x01", "damaged at offset 8: cut short"),
         ] {

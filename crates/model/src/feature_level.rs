@@ -29,8 +29,10 @@ impl FeatureLevel {
     pub const RELEASE_0_5: FeatureLevel = FeatureLevel(7);
     /// All that release 0.6 adds.
     pub const RELEASE_0_6: FeatureLevel = FeatureLevel(8);
+    /// All that release 0.7 adds.
+    pub const RELEASE_0_7: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_6;
+    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_7;
 
     /// Checks that this program can work with data of this level.
     ///
