@@ -28,6 +28,9 @@ shape! {
         "NodePoolConfiguration" node_pool_configuration: Option<Value> as Option<Allowance>,
         /// Claims for the workload identities that name them in `extra_claims`.
         "OptionalExtraClaims" optional_extra_claims: Option<BTreeMap<String, String>>,
+        /// With ACLs, its jobs may evict allocations of lower priority in other namespaces too. A write without this field
+        /// leaves it as it is, and `false` takes it back. Nomad does not have this.
+        "PreemptOthers" preempt_others: Option<bool> = empty,
         /// The quota that limits its jobs, if any.
         "Quota" quota: String,
         /// Claims that every workload identity gets under `extra_claims`. Values may hold `${job.id}` and the like.
@@ -79,6 +82,7 @@ impl From<&model::Namespace> for Namespace {
             required_extra_claims: map(&namespace.required_extra_claims),
             optional_extra_claims: map(&namespace.optional_extra_claims),
             capabilities: namespace.capabilities.as_ref().map(Capabilities::from),
+            preempt_others: namespace.preempt_others.then_some(true),
             hash: Some(hash(&encode(&plain))),
             create_index: namespace.create_index,
             modify_index: namespace.modify_index,
@@ -97,6 +101,7 @@ impl From<Namespace> for model::Namespace {
             required_extra_claims: namespace.required_extra_claims.unwrap_or_default(),
             optional_extra_claims: namespace.optional_extra_claims.unwrap_or_default(),
             capabilities: namespace.capabilities.map(model::namespace::Capabilities::from),
+            preempt_others: namespace.preempt_others.unwrap_or_default(),
             ..model::Namespace::default()
         }
     }

@@ -31,6 +31,10 @@ pub struct BlockedEvals {
     since: u64,
     /// The index at which a quota may last have changed.
     quotas_index: u64,
+    /// The namespaces that may evict the work of others, each with the index of its last change.
+    preemptors: BTreeMap<String, u64>,
+    /// The index of the namespaces from which `preemptors` was taken.
+    preemptors_index: u64,
     /// When conflicts are woken next, ms.
     conflicts_at_ms: u64,
 }
@@ -67,7 +71,9 @@ impl BlockedEvals {
 
     fn missed(&self, eval: &Evaluation) -> bool {
         let newer = |index: u64| index > eval.snapshot_index;
-        if waits_for_quota(eval) && newer(self.quotas_index) {
+        if waits_for_quota(eval) && newer(self.quotas_index)
+            || self.preemptors.get(&eval.namespace).is_some_and(|index| newer(*index))
+        {
             return true;
         }
         if eval.waits_for_node() {
@@ -94,6 +100,18 @@ impl BlockedEvals {
         if index > self.quotas_index {
             self.quotas_index = index;
             self.wake(waits_for_quota);
+        }
+    }
+
+    /// Wakes the evaluations whose namespace may have got the permission to evict the work of others.
+    pub fn note_preemptors(&mut self, state: &State) {
+        let index = state.table_index(Table::Namespaces);
+        if index > self.preemptors_index {
+            let allowed = state.namespaces("").filter(|namespace| namespace.preempt_others);
+            self.preemptors =
+                allowed.map(|namespace| (namespace.name.clone(), namespace.modify_index)).inserted();
+            self.preemptors_index = index;
+            self.wake(|eval| has_missed_permission(state, eval));
         }
     }
 
@@ -154,6 +172,13 @@ impl BlockedEvals {
 pub(crate) fn has_missed_room(state: &State, eval: &Evaluation) -> bool {
     state.capacity_freed().any(|(class, index)| index > eval.snapshot_index && may_fit(eval, class))
         || waits_for_quota(eval) && state.table_index(Table::Namespaces) > eval.snapshot_index
+        || has_missed_permission(state, eval)
+}
+
+fn has_missed_permission(state: &State, eval: &Evaluation) -> bool {
+    state
+        .namespace(&eval.namespace)
+        .is_some_and(|namespace| namespace.preempt_others && namespace.modify_index > eval.snapshot_index)
 }
 
 fn waits_for_quota(eval: &Evaluation) -> bool {

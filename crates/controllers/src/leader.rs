@@ -101,6 +101,7 @@ impl Leader {
             under_way: BTreeSet::new(),
             done: VecDeque::new(),
         };
+        leader.blocked.note_preemptors(state);
         state.evals().for_each(|eval| leader.note_eval(eval, now));
         state
             .deployments()
@@ -112,6 +113,7 @@ impl Leader {
     /// given the state that was last given here.
     pub fn on_events<'a>(&mut self, state: &State, events: impl Iterator<Item = (u64, &'a Event)>, now: Now) {
         self.blocked.note_quotas(state.table_index(Table::Namespaces));
+        self.blocked.note_preemptors(state);
         self.blocked.note_volumes(state.volumes_freed_index());
         for (index, event) in events {
             match event {

@@ -27,6 +27,8 @@ pub struct Namespace {
     pub required_extra_claims: BTreeMap<String, String>,
     /// Claims for the identities that name them.
     pub optional_extra_claims: BTreeMap<String, String>,
+    /// With ACLs, its jobs may evict the allocations of other namespaces too.
+    pub preempt_others: bool,
     pub create_index: u64,
     pub modify_index: u64,
 }

@@ -7,6 +7,7 @@ mod condition;
 mod current;
 mod defect;
 mod drivers;
+mod evictions;
 mod failure;
 mod findings;
 mod funnel;
@@ -52,6 +53,7 @@ pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_livin
 pub(crate) use defect::Defect;
 pub use defect::failing_check_count;
 pub use drivers::missing_drivers;
+pub use evictions::forbidden_eviction;
 pub use failure::{Failure, failures};
 pub use findings::Findings;
 pub use health::{Health, failed_placement, node_state, stalls};

@@ -96,6 +96,12 @@ impl<'a> Stack<'a> {
         Stack { cluster, current: None, eligible: BTreeMap::new(), escaped: false }
     }
 
+    /// Chooses as if the job's namespace might evict the work of others, for explanations.
+    pub(crate) fn preempting_others(mut self) -> Self {
+        self.cluster.allow_preempting_others();
+        self
+    }
+
     /// Takes the resources of the plan's placements from position `first` on, which another stack has made. No group may
     /// be entered.
     pub(crate) fn reserve(&mut self, plan: &Plan, first: usize) {

@@ -28,6 +28,8 @@ pub struct HttpApp {
     pub(super) encoded_events: EncodedEvents,
     pub(super) event_streams: Arc<()>,
     pub(super) scrapes: Scrapes,
+    /// A write of a namespace keeps a part of the stored one, so no other write may come between.
+    pub(super) namespace_writes: tokio::sync::Mutex<()>,
     pub(super) request_times: Summary,
 }
 
@@ -41,6 +43,7 @@ impl HttpApp {
             encoded_events: EncodedEvents::new(for_events),
             event_streams: Arc::default(),
             scrapes: Scrapes::default(),
+            namespace_writes: tokio::sync::Mutex::default(),
             request_times: app.metrics.summary("nomad.http.request", &[]),
             app,
             http_options,

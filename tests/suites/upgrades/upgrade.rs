@@ -119,6 +119,9 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
     let unknown = format!("this program knows only level {PREVIOUS}");
     let expected = if older.contains(&leader) { &unknown } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
+    let refusal = attempt(cluster, leader, &["namespace", "apply", "-preempt-others", "early"]).unwrap_err();
+    let expected = if older.contains(&leader) { "Upgrade them first" } else { &remedy };
+    assert!(refusal.contains(expected), "{refusal}");
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {

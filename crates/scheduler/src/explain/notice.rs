@@ -12,7 +12,7 @@ use state::{Gate, State};
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
 use super::handover::former_writer_wait;
-use super::reason::first_causes;
+use super::reason::{eviction_advice, first_causes};
 use super::waiting::gate;
 use super::{
     awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, stop_waits, volume_waits,
@@ -81,6 +81,7 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     all.extend(paused_scheduler(state, job).map(of("scheduler", Outlook::Attention)));
     all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
     all.extend(first_causes(state, job).into_iter().map(of("placement", Outlook::Note)));
+    all.extend(eviction_advice(state, job).map(of("placement", Outlook::Attention)));
     all.extend(deployment(state, job));
     all.extend(
         allocs().filter(|alloc| !alloc.terminal()).filter_map(|alloc| defect(state, alloc)).take(DEFECTS_MAX),

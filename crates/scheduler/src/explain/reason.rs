@@ -18,7 +18,11 @@ pub(super) fn of_evident(state: &State, job: &Job, kind: ConditionKind) -> Strin
         ConditionKind::Unplaced if let Some(notice) = super::holds::late_nodes(state, job) => {
             vec![notice.text]
         }
-        ConditionKind::Unplaced => first_causes(state, job).into_iter().chain(unplaced(state, job)).collect(),
+        ConditionKind::Unplaced => first_causes(state, job)
+            .into_iter()
+            .chain(unplaced(state, job))
+            .chain(eviction_advice(state, job))
+            .collect(),
         ConditionKind::WaitsForVolume => {
             volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
         }
@@ -80,6 +84,11 @@ pub(super) fn first_causes(state: &State, job: &Job) -> Vec<String> {
         .chain(stranded)
         .chain(volumes.and_then(|group| pinned_wait(state, job, group)))
         .collect()
+}
+
+/// The command that lets an unplaced job evict another namespace's work, if that would help.
+pub(super) fn eviction_advice(state: &State, job: &Job) -> Option<String> {
+    super::forbidden_eviction(state, job, failed_placement(state, job)?)
 }
 
 fn unplaced(state: &State, job: &Job) -> Option<String> {

@@ -100,6 +100,10 @@ impl<'a> ClusterView<'a> {
         self.settings
     }
 
+    pub(super) fn allow_preempting_others(&mut self) {
+        self.settings.preempts_others = true;
+    }
+
     /// The node classes in the job's pool and datacenters, sorted by name.
     pub(super) fn classes(&self) -> &[NodeClass<'a>] {
         &self.classes

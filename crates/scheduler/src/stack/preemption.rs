@@ -62,6 +62,7 @@ pub(super) fn victims<'a>(
         !alloc.terminal()
             && !cluster.is_removed(alloc.id)
             && alloc.job_key() != own_job
+            && (cluster.settings().preempts_others || alloc.namespace == cluster.job().namespace)
             && outranks(cluster.job(), alloc)
             && (!cluster.state().is_protected(alloc) || injected_faults::is_active(Bug::ProtectedEvicted))
     };

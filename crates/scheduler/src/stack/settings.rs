@@ -1,7 +1,7 @@
 //! The scheduler configuration that applies to one job.
 
 use model::operator::SchedulerAlgorithm;
-use model::{Job, JobType};
+use model::{Job, JobType, ingress};
 use state::State;
 
 #[derive(Debug, Clone, Copy)]
@@ -11,7 +11,9 @@ pub(crate) struct Settings {
     /// Tasks may use more memory than they reserve. The node pool's setting overrides the cluster's.
     pub(super) oversubscribed: bool,
     /// Preemption is enabled for this job type.
-    pub(super) preempts: bool,
+    pub(crate) preempts: bool,
+    /// Preemption may also evict the allocations of other namespaces.
+    pub(crate) preempts_others: bool,
 }
 
 impl Settings {
@@ -29,6 +31,15 @@ impl Settings {
                 JobType::Sysbatch => preemption.sysbatch,
                 _ => false,
             },
+            preempts_others: may_preempt_others(state, job),
         }
     }
+}
+
+/// Each team chooses its own priorities, so they say nothing about another team's work. Without ACLs there are no teams.
+/// The bootstrap tells whether there are ACLs, because every server must find the same from the state alone.
+fn may_preempt_others(state: &State, job: &Job) -> bool {
+    state.acl().bootstrap_index == 0
+        || ingress::is_proxy(job)
+        || state.namespace(&job.namespace).is_some_and(|namespace| namespace.preempt_others)
 }

@@ -82,6 +82,7 @@ impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
             Operation::ChangeMembership { change } => change.needs_level(),
+            Operation::PutNamespace { namespace } if namespace.preempt_others => FeatureLevel::RELEASE_0_7,
             Operation::HoldAlloc { .. } | Operation::ExcuseMembers { .. } => FeatureLevel::RELEASE_0_6,
             Operation::AdvanceMoves { steps, .. } if !steps.restart.is_empty() => FeatureLevel::RELEASE_0_6,
             Operation::TakeConsul

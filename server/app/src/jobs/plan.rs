@@ -177,6 +177,7 @@ fn plan(
     if let Some(job) = state.job(&job.key()) {
         let mut unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
         warnings.extend(unplaced.find_map(|group| scheduler::explain::pinned_wait(&state, job, group)));
+        warnings.extend(scheduler::explain::forbidden_eviction(&state, job, &decision.eval));
         warnings.extend(scheduler::explain::data_warnings(&state, job));
         let waits =
             decision.waits.iter().filter_map(|wait| scheduler::explain::stop_warning(&state, job, wait));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use acl::{Right, Scope};
 use api::namespaces::Namespace;
+use model::FeatureLevel;
 use model::job::validate::Faults;
 use state::shared::{SharedKey, SharedKind};
 use state::{Operation, Table};
@@ -54,14 +55,21 @@ async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) ->
     if path.is_some_and(|path| path != body.name) {
         return Err(ApiError::BadRequest("Namespace name does not match request path".into()));
     }
-    let not_built = not_built(&body);
-    let namespace = model::Namespace::from(body);
+    let (not_built, preempt_others) = (not_built(&body), body.preempt_others);
+    let mut namespace = model::Namespace::from(body);
     let faults = [namespace.faults(), not_built].concat();
     let name = &namespace.name;
     if !faults.is_empty() {
         let faults = Faults::from_lines(faults);
         return Err(ApiError::Refused(format!("Invalid namespace \"{name}\": {faults}")));
     }
+    if preempt_others == Some(true) {
+        app.servers().require_level(FeatureLevel::RELEASE_0_7, "preempt_others").await?;
+    }
+    let _only_writer = app.namespace_writes.lock().await;
+    // Files and clients that do not know this permission must neither grant it nor take it back.
+    let stored = || app.state().namespace(&namespace.name).is_some_and(|old| old.preempt_others);
+    namespace.preempt_others = preempt_others.unwrap_or_else(stored);
     let written = app.operate(Operation::PutNamespace { namespace: Box::new(namespace) }).await?;
     Ok(Response::written(written.index))
 }

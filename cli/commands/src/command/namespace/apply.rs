@@ -10,10 +10,12 @@ use crate::http::path_segment;
 use api::namespaces::Namespace;
 use serde_json::{Value, json};
 
+const PREEMPT_OTHERS: &str = "PreemptOthers";
 const FILE: Keys = &[
     ("name", "Name", Holds::Value),
     ("description", "Description", Holds::Value),
     ("quota", "Quota", Holds::Value),
+    ("preempt_others", PREEMPT_OTHERS, Holds::Value),
     ("meta", "Meta", Holds::Texts),
     ("required_extra_claims", "RequiredExtraClaims", Holds::Texts),
     ("optional_extra_claims", "OptionalExtraClaims", Holds::Texts),
@@ -44,6 +46,8 @@ flags! {
         description: Option<String> = value("text"),
         /// Quota to attach to the namespace; empty to detach it
         quota: Option<String> = value("name"),
+        /// With ACLs, let its jobs evict work of lower priority in other namespaces; =false takes that back
+        preempt_others: Option<bool>,
         /// Parse the input as JSON
         json: bool,
         /// Name, or path of a file; `-` is standard input.
@@ -62,7 +66,7 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let failed = |e: &_| Failure::because("Error applying namespace", e);
     let is_file = args.input == "-" || std::path::Path::new(&args.input).is_file();
-    let namespace = if is_file {
+    let mut namespace = if is_file {
         if args.description.is_some() || args.quota.is_some() {
             console.error("Flags are ignored when a file is specified!");
         }
@@ -72,8 +76,7 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
         parse(&text, args.json, name)?
     } else {
         // Fields without a flag keep their value.
-        let path = format!("/v1/namespace/{}", path_segment(&args.input));
-        let mut known = match client.get::<Value>(&path, &[]).await {
+        let mut known = match client.get::<Value>(&path_of(&args.input), &[]).await {
             Ok((known, _)) => known,
             Err(error) if error.is_not_found() => json!({ "Name": args.input }),
             Err(error) => return Err(failed(&error)),
@@ -84,12 +87,32 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
         if let Some(quota) = &args.quota {
             known["Quota"] = json!(quota);
         }
+        // The servers keep this permission by themselves. Sent back, it could undo what was revoked meanwhile.
+        if let Some(fields) = known.as_object_mut() {
+            fields.remove(PREEMPT_OTHERS);
+        }
         known
     };
+    if let (Some(is_allowed), Some(fields)) = (args.preempt_others, namespace.as_object_mut()) {
+        fields.insert(PREEMPT_OTHERS.to_owned(), json!(is_allowed));
+    }
     let name = job_file::field(&namespace, "Name").unwrap_or_default();
     client.put::<_, Value>("/v1/namespace", &[], &namespace).await.map_err(|e| failed(&e))?;
+    if namespace[PREEMPT_OTHERS] == true {
+        // A leader that is not upgraded yet drops the field without an error.
+        let (stored, _) = client.get::<Value>(&path_of(name), &[]).await.map_err(|e| failed(&e))?;
+        if stored[PREEMPT_OTHERS] != true {
+            return Err(Failure::new(format!(
+                "Namespace {name:?} is stored without preempt_others, which its servers do not know. Upgrade them first."
+            )));
+        }
+    }
     console.line(format!("Successfully applied namespace {name:?}!"));
     Ok(0)
+}
+
+fn path_of(name: &str) -> String {
+    format!("/v1/namespace/{}", path_segment(name))
 }
 
 /// Parses a namespace file.

@@ -38,6 +38,7 @@ pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, F
     ];
     rows.extend(may.max_priority.map(|highest| ("Max Priority", highest.to_string())));
     rows.extend(may.protected_by.map(|who| ("Protected By", who)));
+    rows.extend(namespace.preempt_others.map(|is_allowed| ("Preempt Others", is_allowed.to_string())));
     console.line(output::key_values(&rows));
     let meta: Vec<_> = namespace.meta.iter().flatten().collect();
     if !meta.is_empty() {
