@@ -306,7 +306,7 @@ async fn on_signals(
             Some(()) = reloads.next() => drop(reloader.reload(&trace)),
             Some(caller) = asked.recv() => drop(caller.send(reloader.reload(&trace))),
             Some(()) = dumps.next() => {
-                (console.error)(&Metrics::global().to_prometheus());
+                (console.error)(&Metrics::global().to_prometheus(&runtime::metrics::Audience::Unlimited));
             }
         }
     }

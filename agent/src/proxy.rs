@@ -9,6 +9,7 @@ use client_agent::ClientAgent;
 use config::Config;
 use futures::StreamExt;
 use futures::future::{BoxFuture, FutureExt};
+use runtime::metrics::Audience;
 use runtime::{Clock, Metrics};
 use serde_json::{Value, json};
 use server::{LocalAgent, Proxied, Proxy};
@@ -23,6 +24,7 @@ pub(super) struct Local {
     servers: Vec<String>,
     config: Value,
     prometheus: bool,
+    public_job_metrics: bool,
     /// `acl.enabled` in this agent's own configuration.
     acls_configured: bool,
 }
@@ -41,6 +43,7 @@ impl Local {
             agent: OnceLock::new(),
             acls_configured: config.acl.enabled,
             prometheus: config.telemetry.prometheus_metrics,
+            public_job_metrics: config.telemetry.public_job_metrics,
             servers: with_ports(&servers(config, &nowhere)),
             config: serde_json::to_value(config).unwrap_or_default(),
         }
@@ -59,7 +62,6 @@ impl Local {
     async fn answer(&self, method: &str, target: &str, body: &[u8]) -> Proxied {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         match path {
-            "/v1/metrics" => self.metrics(method, query),
             "/v1/agent/health" => self.health(query),
             "/v1/agent/self" => whole(
                 200,
@@ -73,24 +75,6 @@ impl Local {
                 Some(agent) => proxied(agent.http(method, target, body).await),
                 None => whole(500, &json!("the client agent has not started yet")),
             },
-        }
-    }
-
-    fn metrics(&self, method: &str, query: &str) -> Proxied {
-        let has = |wanted: &[&str]| query.split('&').any(|pair| wanted.contains(&pair));
-        if method != "GET" {
-            return typed(405, TEXT, "Invalid method".to_owned());
-        }
-        if has(&["format=prometheus"]) {
-            return match self.prometheus {
-                true => typed(200, "text/plain; version=0.0.4", Metrics::global().to_prometheus()),
-                false => typed(415, TEXT, "Prometheus is not enabled".to_owned()),
-            };
-        }
-        let page = json!(Metrics::global().to_json(&Clock::system()));
-        match has(&["pretty", "pretty=", "pretty=1", "pretty=true"]) {
-            true => typed(200, JSON, format!("{page:#}\n")),
-            false => whole(200, &page),
         }
     }
 
@@ -146,6 +130,28 @@ impl LocalAgent for Local {
 impl Proxy for Local {
     fn own(self: Arc<Self>, method: String, target: String, body: Bytes) -> BoxFuture<'static, Proxied> {
         async move { self.answer(&method, &target, &body).await }.boxed()
+    }
+
+    fn metrics(&self, method: &str, query: &str, audience: &Audience) -> Proxied {
+        let has = |wanted: &[&str]| query.split('&').any(|pair| wanted.contains(&pair));
+        if method != "GET" {
+            return typed(405, TEXT, "Invalid method".to_owned());
+        }
+        if has(&["format=prometheus"]) {
+            return match self.prometheus {
+                true => typed(200, "text/plain; version=0.0.4", Metrics::global().to_prometheus(audience)),
+                false => typed(415, TEXT, "Prometheus is not enabled".to_owned()),
+            };
+        }
+        let page = json!(Metrics::global().to_json(audience, &Clock::system()));
+        match has(&["pretty", "pretty=", "pretty=1", "pretty=true"]) {
+            true => typed(200, JSON, format!("{page:#}\n")),
+            false => whole(200, &page),
+        }
+    }
+
+    fn has_public_job_metrics(&self) -> bool {
+        self.public_job_metrics
     }
 
     fn open_stream(
@@ -226,7 +232,7 @@ mod tests {
             (&off, "GET", "", 200, r#""Name":"nomad.own""#),
             (&off, "PUT", "", 405, "Invalid method"),
         ] {
-            let mut answer = local.answer(method, &format!("/v1/metrics?{query}"), b"").await;
+            let mut answer = local.metrics(method, query, &Audience::Unlimited);
             let body = answer.body.next().await.unwrap().unwrap();
             assert!(answer.status == status && String::from_utf8_lossy(&body).contains(part), "{body:?}");
         }

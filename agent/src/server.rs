@@ -70,6 +70,7 @@ pub(super) fn options(
         rpc_connections: super::listeners::rpc(config),
         introduction: server.client_introduction.clone(),
         prometheus: config.telemetry.prometheus_metrics,
+        public_job_metrics: config.telemetry.public_job_metrics,
         http_headers: config
             .http_api_response_headers
             .iter()

@@ -126,6 +126,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No server that is scraped leads, so the other alerts are silent.
+      - alert: DroverMetricsNeedToken
+        expr: max(nomad_metrics_hidden_series and on (instance) nomad_raft_is_leader == 1) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus lacks a token that may read all jobs, volumes and quotas, so their alerts are silent.
       - alert: DroverDiskFull
         expr: max by (instance) (nomad_raft_disk_full) > 0
         for: 1m

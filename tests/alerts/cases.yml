@@ -258,3 +258,19 @@ tests:
         exp_alerts:
           - exp_labels: { node: n2, kind: logs not shipped, severity: critical }
             exp_annotations: { summary: "Node n2 needs attention: logs not shipped." }
+  - interval: 1m
+    input_series:
+      - series: nomad_raft_is_leader{instance="s1"}
+        values: 1x60
+      - series: nomad_metrics_hidden_series{instance="s1"}
+        values: _x30 7x30
+      - series: nomad_metrics_hidden_series{instance="n1"}
+        values: 5x60
+    alert_rule_test:
+      - { alertname: DroverMetricsNeedToken, eval_time: 29m }
+      - alertname: DroverMetricsNeedToken
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Prometheus lacks a token that may read all jobs, volumes and quotas, so their alerts are silent.

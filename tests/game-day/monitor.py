@@ -10,7 +10,7 @@ ADDRESS = "127.0.0.1:9090"
 
 
 class Monitor:
-    def __init__(self, folder: Path, rules: Path, ca_file: Path) -> None:
+    def __init__(self, folder: Path, rules: Path, ca_file: Path, token: str) -> None:
         folder.mkdir()
         self._targets = folder / "targets.json"
         scrape = {
@@ -18,6 +18,7 @@ class Monitor:
             "honor_labels": True,
             "scheme": "https",
             "tls_config": {"ca_file": str(ca_file)},
+            "authorization": {"credentials": token},
             "metrics_path": "/v1/metrics",
             "params": {"format": ["prometheus"]},
             "file_sd_configs": [{"files": [str(self._targets)]}],

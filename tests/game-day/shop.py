@@ -97,7 +97,8 @@ class Shop:
         self.members.append(first)
         self.sh(f"drover context add -ca-pin {founded['CAPin']} shop {first.private} {founded['ManagementToken']}")
         self.sh(f"drover cluster ca show -pem >drover-ca.pem; echo {founded['BackupKey']} >backup.key")
-        self.monitor = Monitor(self.scratch / "monitor", self.home / "alerts.yml", self.home / "drover-ca.pem")
+        rules, ca_file = self.home / "alerts.yml", self.home / "drover-ca.pem"
+        self.monitor = Monitor(self.scratch / "monitor", rules, ca_file, founded["ManagementToken"])
         for _ in range(2):
             self.join(self.new_host(), "both")
         self.publish(self.members)

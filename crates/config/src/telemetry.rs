@@ -10,6 +10,10 @@ use std::time::Duration;
 pub struct Telemetry {
     /// Whether `/v1/metrics?format=prometheus` is served.
     pub prometheus_metrics: bool,
+    /// With ACLs, every caller gets the series that name namespaces, jobs, volumes, hosts and quotas, as in Nomad.
+    /// Otherwise a token gets those that it may read.
+    #[serde(skip_serializing)]
+    pub public_job_metrics: bool,
     /// Leave out the label `host`.
     pub disable_hostname: bool,
     /// The label `host` holds the agent's name in place of the machine's.
@@ -52,6 +56,7 @@ impl Default for Telemetry {
     fn default() -> Self {
         Telemetry {
             prometheus_metrics: false,
+            public_job_metrics: false,
             disable_hostname: false,
             use_node_name: false,
             prefix_filter: Vec::new(),

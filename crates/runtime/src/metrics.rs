@@ -3,6 +3,7 @@
 //! Events are recorded through a handle that is looked up once; using it is a few atomic operations without a lock.
 //! Whatever can be read from the state or the kernel is read by a [`Collector`], and only for a scrape or a push.
 
+mod audience;
 mod json;
 mod process;
 mod prometheus;
@@ -12,6 +13,7 @@ mod statics;
 mod statsd;
 mod summary;
 
+pub use audience::{Audience, Readable};
 pub use process::Process;
 pub use scrape::{Collector, Labels, Scrape, job_labels};
 pub use settings::Settings;

@@ -31,6 +31,7 @@ job "prometheus" {
         args  = ["--config.file=/local/prometheus.yml", "--storage.tsdb.path=/alloc/data", "--storage.tsdb.retention.size=1GB"]
       }
       resources { memory = 512 }
+      identity { file = true }
 
       template {
         destination = "local/prometheus.yml"
@@ -45,6 +46,7 @@ job "prometheus" {
               honor_labels: true # Keeps the label "job" of Drover's series.
               scheme: https
               tls_config: { ca_file: drover-ca.pem }
+              authorization: { credentials_file: /secrets/nomad_token }
               metrics_path: /v1/metrics
               params: { format: [prometheus] }
               file_sd_configs: [{ files: [machines.yml] }]

@@ -10,6 +10,7 @@ pub(crate) mod identities;
 pub(crate) mod introduction;
 mod jobs;
 pub mod login;
+mod quotas;
 mod refusals;
 mod requester;
 mod resolve;
@@ -25,6 +26,7 @@ use crate::requests::message::Request;
 
 pub(crate) use cache::Cache;
 pub(crate) use freshness::{Freshness, keep_fresh};
+pub use quotas::may_read_quota;
 pub use requester::{Requester, RequesterKind};
 pub use rule::{Rule, Verdict};
 

@@ -3,6 +3,7 @@
 //! Only the leader counts jobs, evaluations and nodes, so that a sum over all servers counts each once.
 
 mod attention;
+mod audience;
 mod blocked;
 mod followers;
 mod jobs;
@@ -12,6 +13,8 @@ mod usage;
 use runtime::metrics::{Collector, Scrape};
 
 use crate::App;
+
+pub use audience::audience_of;
 
 /// The most objects for which one metric of [`attention`] or [`usage`] has a series.
 const SERIES_MAX: usize = 1_000;

@@ -52,6 +52,8 @@ pub struct Options {
     pub introduction: config::ClientIntroduction,
     /// Offer `/v1/metrics?format=prometheus`.
     pub prometheus: bool,
+    /// Give every caller all metrics, also with ACLs.
+    pub public_job_metrics: bool,
     /// Headers added to every response.
     pub http_headers: Vec<(String, String)>,
     pub ui: config::Ui,

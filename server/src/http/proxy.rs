@@ -3,6 +3,7 @@
 mod accounts;
 mod guarded;
 mod identify;
+pub(crate) mod metrics;
 
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
 use http::StatusCode;
 use runtime::Metrics;
+use runtime::metrics::Audience;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -39,7 +41,7 @@ use app::requests::peers::Peers;
 /// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;
 /// Paths that the agent answers itself.
-const OWN: [&str; 4] = ["/v1/client/", "/v1/agent/self", "/v1/agent/health", "/v1/metrics"];
+const OWN: [&str; 3] = ["/v1/client/", "/v1/agent/self", "/v1/agent/health"];
 
 /// A response from the local agent.
 pub struct Proxied {
@@ -52,6 +54,10 @@ pub struct Proxied {
 pub trait Proxy: Send + Sync + 'static {
     /// Answers a path below `/v1/client`, and the agent's own `/v1/agent` paths.
     fn own(self: Arc<Self>, method: String, target: String, body: Bytes) -> BoxFuture<'static, Proxied>;
+    /// Answers `/v1/metrics` with the series that the audience sees.
+    fn metrics(&self, method: &str, query: &str, audience: &Audience) -> Proxied;
+    /// Whether every caller gets all metrics, also with ACLs.
+    fn has_public_job_metrics(&self) -> bool;
     /// Opens an exec stream at a path under `/v1/client`. Each part of the response body is one message.
     fn open_stream(
         self: Arc<Self>,
@@ -151,6 +157,10 @@ async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError>
             let refusal = guarded::refusal(state, &request, "/v1/agent/self").await?;
             Ok(refusal.unwrap_or_else(|| request.respond(&state.proxy.servers())))
         }
+        "/v1/metrics" if !request.params.flag("list_namespaces")? => {
+            let audience = metrics::audience(state, &request).await;
+            Ok(response_of(state.proxy.metrics(request.method.as_str(), &request.query, &audience)).await)
+        }
         // If forwarded, this would change the workers of an arbitrary server.
         "/v1/agent/schedulers/config" if request.method != http::Method::GET => {
             Err(ApiError::BadRequest("Server only endpoint".into()))
@@ -216,7 +226,11 @@ async fn open_stream_via_server(state: &ProxyState, request: &Request) -> Result
 }
 
 async fn own(state: &ProxyState, request: Request) -> Response {
-    let proxied = state.proxy.clone().own(request.method.to_string(), request.target(), request.body).await;
+    response_of(state.proxy.clone().own(request.method.to_string(), request.target(), request.body).await)
+        .await
+}
+
+async fn response_of(proxied: Proxied) -> Response {
     let status = StatusCode::from_u16(proxied.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = Response::typed(status, &proxied.content_type, Bytes::new());
     // A body that exists already must not count as a stream, or a health check could be refused.

@@ -56,6 +56,7 @@ pub(crate) async fn leader(dir: &Path) -> Arc<HttpApp> {
         rpc_connections: Default::default(),
         introduction: Default::default(),
         prometheus: false,
+        public_job_metrics: false,
         http_headers: Vec::new(),
         ui: config::Ui::default(),
         config_json: serde_json::Value::Null,

@@ -199,7 +199,7 @@ def back_up_and_collect_garbage(shop):
 def run_prometheus(shop):
     if shop.driver == "docker":
         load_prometheus(shop.members, shop.scratch)
-    shop.sh("drover acl policy apply -namespace default -job prometheus prometheus -", 'node { policy = "read" }')
+    shop.sh("drover acl policy apply -namespace default -job prometheus prometheus prometheus.policy.hcl")
     shop.sh("drover job run -var alertmanager=10.0.0.100:9093 prometheus.nomad.hcl")
     address = shop.await_output("drover service info prometheus", r"10\.0\.0\.\d+:9090")
     eventually("all its targets", lambda: targets_up(Api(f"http://{address}")) == len(shop.members))

@@ -4,6 +4,7 @@ mod audit;
 mod flood;
 mod introduction;
 mod limits;
+mod metrics;
 
 use std::fs;
 use std::process::Command;
@@ -61,4 +62,13 @@ async fn token(cluster: &Cluster, name: &str) -> [String; 2] {
         send(cluster, 0, ROOT, "PUT /v1/acl/token", json!({ "Name": name, "Type": "management" })).await;
     let token: Value = serde_json::from_str(&text).expect(&text);
     ["AccessorID", "SecretID"].map(|key| token[key].as_str().unwrap().to_owned())
+}
+
+/// The secret of a new token with a new policy.
+async fn holder(cluster: &Cluster, name: &str, rules: &str) -> String {
+    let policy = json!({ "Name": name, "Rules": rules });
+    assert_eq!(send(cluster, 0, ROOT, &format!("PUT /v1/acl/policy/{name}"), policy).await.0, 200);
+    let (_, text) =
+        send(cluster, 0, ROOT, "PUT /v1/acl/token", json!({ "Type": "client", "Policies": [name] })).await;
+    serde_json::from_str::<Value>(&text).expect(&text)["SecretID"].as_str().unwrap().to_owned()
 }

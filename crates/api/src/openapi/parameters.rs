@@ -75,6 +75,11 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("job", Text, "Select by the id of the job."),
     ("job_id", Text, "Select by the id of the job."),
     ("limit", Number, "The most bytes to read."),
+    (
+        "list_namespaces",
+        Boolean,
+        "If true, the response is text: the namespaces whose jobs the token sees in metrics, one in each line, or `*` for all.",
+    ),
     ("lock-acquire", Text, "If present, acquire the variable's lock."),
     ("lock-release", Text, "If present, release the variable's lock."),
     ("lock-renew", Text, "If present, renew the variable's lock."),

@@ -3,9 +3,9 @@
 //! Nomad shows the last interval of ten seconds; here counters and samples show the time since the start, because tools
 //! that poll compute differences anyway and a ring of intervals for each series would cost memory.
 
-use super::Metrics;
 use super::scrape::{Labels, Reading};
 use super::summary::Totals;
+use super::{Audience, Metrics};
 use crate::clock::Clock;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -32,9 +32,9 @@ struct Gauge {
 
 impl Metrics {
     /// `{Timestamp, Gauges, PrecisionGauges, Points, Counters, Samples}`.
-    pub fn to_json(&self, clock: &Clock) -> impl Serialize + use<> {
+    pub fn to_json(&self, audience: &Audience, clock: &Clock) -> impl Serialize + use<> {
         let seconds = self.uptime().as_secs_f64().max(1.0);
-        self.scrape(|scrape| {
+        self.scrape(audience, |scrape| {
             let mut page = Page { timestamp: timestamp(clock.now_ns()), ..Page::default() };
             for (name, series) in scrape.series {
                 for (labels, reading) in series {

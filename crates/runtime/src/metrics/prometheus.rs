@@ -1,14 +1,14 @@
 //! `/v1/metrics?format=prometheus`: the text format, version 0.0.4.
 
-use super::Metrics;
 use super::scrape::{Labels, Reading};
+use super::{Audience, Metrics};
 use std::io::{self, Write};
 
 impl Metrics {
     /// All series in Prometheus's text format.
-    pub fn to_prometheus(&self) -> String {
+    pub fn to_prometheus(&self, audience: &Audience) -> String {
         let mut out = Vec::new();
-        let _infallible = self.write_prometheus(&mut out);
+        let _infallible = self.write_prometheus(audience, &mut out);
         String::from_utf8(out).unwrap_or_default()
     }
 
@@ -16,8 +16,8 @@ impl Metrics {
     ///
     /// # Errors
     /// The writer's first.
-    pub fn write_prometheus(&self, out: &mut dyn Write) -> io::Result<()> {
-        self.scrape(|scrape| {
+    pub fn write_prometheus(&self, audience: &Audience, out: &mut dyn Write) -> io::Result<()> {
+        self.scrape(audience, |scrape| {
             for (dotted, series) in &scrape.series {
                 let name = identifier(dotted);
                 let kind = match series.first() {

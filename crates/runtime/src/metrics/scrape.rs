@@ -3,7 +3,7 @@
 use sorting::Inserted;
 
 use super::summary::{Totals, quantile};
-use super::{Metrics, Series, Settings, Summary};
+use super::{Audience, Metrics, Series, Settings, Summary};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -20,8 +20,11 @@ pub trait Collector: Send + Sync {
 #[derive(Debug)]
 pub struct Scrape {
     settings: Settings,
+    audience: Audience,
     pub(super) series: BTreeMap<String, Vec<(Labels, Reading)>>,
     dropped: u64,
+    /// The series that the audience may not see.
+    hidden: u64,
 }
 
 #[derive(Debug)]
@@ -60,6 +63,10 @@ impl Scrape {
     }
 
     fn add(&mut self, name: &str, labels: &Labels, reading: Reading) {
+        if !self.audience.sees(labels) {
+            self.hidden += u64::from(self.settings.allows(name));
+            return;
+        }
         let series = (Arc::clone(labels), reading);
         if let Some(known) = self.series.get_mut(name) {
             known.push(series);
@@ -82,13 +89,19 @@ pub fn job_labels<'a>(namespace: &'a str, job: &'a str, parent: &'a str) -> Vec<
 
 impl Metrics {
     /// Reads all series and renders them. Other tasks of the calling thread move to another one meanwhile.
-    pub(super) fn scrape<T>(&self, render: impl FnOnce(Scrape) -> T) -> T {
-        crate::blocking::in_place(|| render(self.read()))
+    pub(super) fn scrape<T>(&self, audience: &Audience, render: impl FnOnce(Scrape) -> T) -> T {
+        crate::blocking::in_place(|| render(self.read(audience)))
     }
 
-    fn read(&self) -> Scrape {
+    fn read(&self, audience: &Audience) -> Scrape {
         let settings = self.0.settings.get().cloned().unwrap_or_default();
-        let mut scrape = Scrape { settings, series: BTreeMap::new(), dropped: self.dropped() };
+        let mut scrape = Scrape {
+            settings,
+            audience: audience.clone(),
+            series: BTreeMap::new(),
+            dropped: self.dropped(),
+            hidden: 0,
+        };
         let collectors = self.0.collectors.read().clone();
         for collector in collectors.iter().filter_map(std::sync::Weak::upgrade) {
             collector.collect(&mut scrape);
@@ -111,6 +124,10 @@ impl Metrics {
         }
         if scrape.dropped > 0 {
             scrape.gauge("nomad.metrics.dropped_series", &Labels::default(), scrape.dropped as f64);
+        }
+        // Without this, a monitor that lacks a token would lose its alerts about jobs and never know.
+        if scrape.hidden > 0 {
+            scrape.gauge("nomad.metrics.hidden_series", &Labels::default(), scrape.hidden as f64);
         }
         scrape
     }

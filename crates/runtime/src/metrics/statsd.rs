@@ -37,7 +37,7 @@ pub struct Measurement {
 impl StatsdLines {
     /// Reads all series. May block, as a scrape does.
     pub fn next(&mut self, metrics: &Metrics) -> Vec<Measurement> {
-        metrics.scrape(|scrape| self.changes(scrape))
+        metrics.scrape(&super::Audience::Unlimited, |scrape| self.changes(scrape))
     }
 
     fn changes(&mut self, scrape: Scrape) -> Vec<Measurement> {

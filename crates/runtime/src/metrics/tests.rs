@@ -63,7 +63,8 @@ fn both_forms_hold_every_series() {
     metrics.counter("nomad.jobs", &[]).add(3);
     metrics.gauge("nomad.client.allocs.running", &[("node_id", "a\"b")]).set(2.0);
     metrics.summary("nomad.raft.commit", &[]).observe_duration(Duration::from_millis(4));
-    let json = serde_json::json!(metrics.to_json(&Clock::fixed(1_795_224_057_000_000_000)));
+    let json =
+        serde_json::json!(metrics.to_json(&Audience::Unlimited, &Clock::fixed(1_795_224_057_000_000_000)));
     assert_eq!(json["Timestamp"], "2026-11-21 01:20:50 +0000 UTC");
     assert_eq!(
         (&json["Counters"][0]["Name"], &json["Counters"][0]["Sum"]),
@@ -72,7 +73,7 @@ fn both_forms_hold_every_series() {
     assert_eq!(json["Gauges"][0]["Labels"]["node_id"], "a\"b");
     assert_eq!((&json["Samples"][0]["P99"], &json["Samples"][0]["Count"]), (&4.0.into(), &1.into()));
     assert!(json["Points"].is_array() && json["PrecisionGauges"].is_array());
-    let text = metrics.to_prometheus();
+    let text = metrics.to_prometheus(&Audience::Unlimited);
     assert!(text.contains("# TYPE nomad_jobs counter\nnomad_jobs 3\n"), "{text}");
     assert!(text.contains("nomad_client_allocs_running{node_id=\"a\\\"b\"} 2\n"), "{text}");
     assert!(text.contains("nomad_raft_commit{quantile=\"0.99\"} 4\n"), "{text}");
@@ -86,7 +87,7 @@ fn a_label_with_endless_values_is_bounded() {
         metrics.gauge("g", &[("n", &n.to_string())]).set(1.0);
     }
     assert_eq!(metrics.entries().len(), SERIES_LIMIT);
-    let json = serde_json::json!(metrics.to_json(&Clock::fixed(0)));
+    let json = serde_json::json!(metrics.to_json(&Audience::Unlimited, &Clock::fixed(0)));
     let gauges = json["Gauges"].as_array().unwrap();
     assert_eq!(gauges.last().unwrap()["Value"], 5.0);
 }

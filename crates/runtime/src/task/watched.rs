@@ -136,6 +136,10 @@ mod tests {
         })
         .await;
         assert_eq!(starts.load(Ordering::Relaxed), 3);
-        assert!(Metrics::global().to_prometheus().contains("nomad_runtime_task_panics{task=\"shaky\"} 2"));
+        assert!(
+            Metrics::global()
+                .to_prometheus(&crate::metrics::Audience::Unlimited)
+                .contains("nomad_runtime_task_panics{task=\"shaky\"} 2")
+        );
     }
 }

@@ -83,21 +83,22 @@ fn conditions(state: &State, findings: &AllFindings, subject: &Subject) -> Optio
     findings.get(subject).unwrap_or(&Findings::default()).conditions(state.condition(subject))
 }
 
-/// Metrics need no token, so they do not say which token a warning is about.
+/// These series need no token, so they do not say which token a warning is about.
 fn warn(state: &State, of_cluster: &[Item], scrape: &mut Scrape) {
     let mut counts = std::collections::BTreeMap::new();
     let named = of_cluster.iter().map(|item| {
         let name = if item.subject == SubjectType::Token { "" } else { item.id.as_str() };
-        (item.subject, name, item.conditions.kind)
+        (item.subject, item.namespace.as_str(), name, item.conditions.kind)
     });
     let of_nodes =
-        node_warnings(state).map(|(node, fault)| (SubjectType::Node, node.name.as_str(), fault.kind));
+        node_warnings(state).map(|(node, fault)| (SubjectType::Node, "", node.name.as_str(), fault.kind));
     for key in named.chain(of_nodes) {
         *counts.entry(key).or_insert(0.0) += 1.0;
     }
-    for ((subject, name, kind), count) in first(scrape, &Vec::from_iter(counts)) {
+    for ((subject, namespace, name, kind), count) in first(scrape, &Vec::from_iter(counts)) {
         let labels = [("subject", subject.as_str()), ("name", *name), ("kind", kind.as_str())];
-        scrape.gauge("nomad.attention.warning", &scrape.labels(labels), *count);
+        let namespace = (!namespace.is_empty()).then_some(("namespace", *namespace));
+        scrape.gauge("nomad.attention.warning", &scrape.labels(labels.into_iter().chain(namespace)), *count);
     }
 }
 

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use api::agent::{RaftConfiguration, RaftServer};
 use api::replication::ReplicationStatus;
 use http::StatusCode;
+use runtime::metrics::Audience;
 use sorting::SliceOrder;
 
-use crate::http::HttpApp;
 use crate::http::pipeline::budget;
 use crate::http::pipeline::router::NO_LEADER_LIMIT;
+use crate::http::{HttpApp, proxy};
 use crate::scrapes::Format;
+use app::metrics::audience_of;
 use app::requests::answer_memory::{Account, CountedBuffer};
 use app::requests::error::ApiError;
 use app::requests::message::{Request, Response};
@@ -54,6 +56,14 @@ pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) ->
 }
 
 pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    if request.params.flag("list_namespaces")? {
+        let audience = audience_of(app, request.secret()).await;
+        return Ok(Response::typed(
+            StatusCode::OK,
+            "text/plain; charset=utf-8",
+            proxy::metrics::namespace_lines(&audience).into(),
+        ));
+    }
     let format = match request.param("format") {
         "prometheus" if app.options.prometheus => Format::Prometheus,
         "prometheus" => {
@@ -66,19 +76,25 @@ pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Res
         // The metrics must be able to show a full budget, and no token can give them a share of their own.
         false => Account::new(&app.answer_memory, app::requests::team::Team::Management),
     };
+    let audience = match app.options.public_job_metrics {
+        true => Audience::Unlimited,
+        false => audience_of(app, request.secret()).await,
+    };
     let scrape = || {
         publish_gauges(app);
         match format {
-            Format::Prometheus => for_prometheus(app, &account).unwrap_or_else(ApiError::into_response),
-            Format::Json { pretty } => account.respond(&app.metrics.to_json(&app.clock), pretty),
+            Format::Prometheus => {
+                for_prometheus(app, &audience, &account).unwrap_or_else(ApiError::into_response)
+            }
+            Format::Json { pretty } => account.respond(&app.metrics.to_json(&audience, &app.clock), pretty),
         }
     };
-    Ok(app.scrapes.share(format, scrape).await)
+    Ok(app.scrapes.share(format, &audience, scrape).await)
 }
 
-fn for_prometheus(app: &HttpApp, account: &Account) -> Result<Response, ApiError> {
+fn for_prometheus(app: &HttpApp, audience: &Audience, account: &Account) -> Result<Response, ApiError> {
     let mut buffer = CountedBuffer::new(account);
-    let _told_by_finish = app.metrics.write_prometheus(&mut buffer);
+    let _told_by_finish = app.metrics.write_prometheus(audience, &mut buffer);
     let text = buffer.finish()?;
     Ok(Response {
         held: text.held,

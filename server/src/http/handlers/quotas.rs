@@ -11,6 +11,7 @@ use state::{Operation, State, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
+use app::access::may_read_quota;
 use app::requests::caller::require;
 use app::requests::error::ApiError;
 use app::requests::message::{Request, Response};
@@ -70,7 +71,9 @@ async fn all<T: Serialize>(
     show: fn(&State, &Quota) -> T,
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, tables, |state, options| {
-        let visible = state.quotas(&options.prefix).filter(|quota| may_read(request, state, &quota.name));
+        let visible = state
+            .quotas(&options.prefix)
+            .filter(|quota| may_read_quota(&request.caller.rights, state, &quota.name));
         Found::new(visible.map(|quota| show(state, quota)).collect::<Vec<_>>())
     })
     .await
@@ -85,19 +88,15 @@ async fn one<T: Serialize>(
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, tables, |state, _| {
         let found = state.quota(name).ok_or_else(|| ApiError::NotFound("Quota not found".to_owned()));
-        let value = require(may_read(request, state, name), Right::Cluster(Scope::Quota, Capability::Read))
-            .and(found)
-            .map(|quota| show(state, quota));
+        let value = require(
+            may_read_quota(&request.caller.rights, state, name),
+            Right::Cluster(Scope::Quota, Capability::Read),
+        )
+        .and(found)
+        .map(|quota| show(state, quota));
         Found::of(value)
     })
     .await
-}
-
-/// A team may read the quota that limits it.
-fn may_read(request: &Request, state: &State, quota: &str) -> bool {
-    let rights = &request.caller.rights;
-    rights.cluster(Scope::Quota, Capability::Read)
-        || state.namespaces_of_quota(quota).any(|name| rights.anything_in(Scope::Namespace, name))
 }
 
 fn usage(state: &State, quota: &Quota) -> QuotaUsage {

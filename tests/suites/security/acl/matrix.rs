@@ -61,7 +61,7 @@ pub(super) async fn outsiders_learn_nothing(world: &World) {
     let mut faults = Vec::new();
     for route @ (method, path) in &routes(world).await {
         let fault = async |(who, agent, token, namespace): &(&str, usize, String, &str)| {
-            // As in Nomad, metrics are public and every task reads services.
+            // Metrics refuse no caller, and as in Nomad every task reads services.
             // Consul's read API has many paths behind one row, and a test of its own in the suite of cli.
             if path == "/v1/metrics"
                 || path.starts_with("/v1/consul")

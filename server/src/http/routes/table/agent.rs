@@ -154,9 +154,12 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Html]).other_responses(ERROR_PAGES);
     /// Read an agent's metrics
     ///
+    /// Rights: The series that name a job, a volume or a quota need the permission to read it, unless
+    /// `telemetry.public_job_metrics` is set.
+    ///
     /// - 415: `format=prometheus` is set, and `telemetry.prometheus_metrics` is off.
     Get "/v1/metrics" Local [Public] => operator::metrics(),
-        query("format").answers(&[Json(Metrics::schema), Text]);
+        query("format list_namespaces").answers(&[Json(Metrics::schema), Text]);
 };
 
 /// A page reports its errors as a page. What is refused before it reaches the web interface gets the usual text.
