@@ -11,8 +11,6 @@ tls {
 
 acl {
   enabled = true
-  # A backup shows every secret, so operator:write alone may not save one.
-  explicit_snapshot_save = true
 }
 
 server {

@@ -13,6 +13,9 @@ use tempfile::TempDir;
 use crate::agent_process::{AgentProcess, FIND_NO_CONSUL, tail};
 use crate::reserve::free_ports;
 
+/// In the recordings, `operator:write` saves a backup.
+pub const ACLS_AS_IN_NOMAD: &str = "acl {\n  enabled = true\n  explicit_snapshot_save = false\n}\n";
+
 /// The process and its directory, both cleaned up on drop.
 pub struct Agent {
     dir: TempDir,
@@ -39,7 +42,7 @@ impl Agent {
         let flags: &[&str] = if dev { &["-dev"] } else { &["-server", "-bootstrap-expect=1"] };
         Agent::start(
             program,
-            "bind_addr = \"127.0.0.1\"\nacl { enabled = true }\n",
+            &format!("bind_addr = \"127.0.0.1\"\n{ACLS_AS_IN_NOMAD}"),
             flags,
             "/v1/agent/health",
             "ok",

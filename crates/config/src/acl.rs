@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// `acl { … }`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Acl {
     /// Check the token of every request. Set it on all servers; client agents follow their servers.
     pub enabled: bool,
-    /// Only a management token, or a policy that lists the capability `snapshot-save`, may save a backup. Otherwise
-    /// `operator { policy = "write" }` is enough, as in Nomad. Set it on all servers.
+    /// Only a management token, or a policy that lists the capability `snapshot-save`, may save a backup, which holds
+    /// all tokens. With `false`, `operator { policy = "write" }` is enough, as in Nomad. Give all servers the same value.
     #[serde(skip_serializing)]
     pub explicit_snapshot_save: bool,
     /// The secret of a management token of the authoritative region, with which this region copies from it.
@@ -32,6 +32,21 @@ pub struct Acl {
     /// Longest lifetime of a token that expires. 24h if unset.
     #[serde(rename(serialize = "TokenMaxExpirationTTL"), with = "duration::option")]
     pub token_max_expiration_ttl: Option<Duration>,
+}
+
+impl Default for Acl {
+    fn default() -> Self {
+        Acl {
+            enabled: false,
+            explicit_snapshot_save: true,
+            replication_token: String::new(),
+            token_ttl: None,
+            policy_ttl: None,
+            role_ttl: None,
+            token_min_expiration_ttl: None,
+            token_max_expiration_ttl: None,
+        }
+    }
 }
 
 impl Acl {

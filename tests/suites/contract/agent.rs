@@ -31,7 +31,7 @@ impl Agent {
 
     pub(crate) fn with_acls(dev: bool) -> Self {
         Agent::with_tap(match dev {
-            true => agent::Agent::dev_with(tests::bin(), &format!("{PATIENT}acl {{ enabled = true }}\n")),
+            true => agent::Agent::dev_with(tests::bin(), &format!("{PATIENT}{}", agent::ACLS_AS_IN_NOMAD)),
             false => agent::Agent::with_acls(tests::bin(), false),
         })
     }

@@ -1,6 +1,7 @@
 //! The audit log, limits on callers and introduction tokens, each on agents with ACLs on.
 
 mod audit;
+mod backups;
 mod flood;
 mod introduction;
 mod limits;

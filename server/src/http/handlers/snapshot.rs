@@ -29,7 +29,7 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     if app.options.acl.explicit_snapshot_save && !request.caller.rights.is_management() {
         require(
             lists_the_capability(app, request),
-            "snapshot-save in the capabilities of operator, because acl.explicit_snapshot_save is set",
+            "snapshot-save in the capabilities of operator, unless acl.explicit_snapshot_save is false",
         )?;
     }
     let stale = request.params.read_options()?.stale;

@@ -78,7 +78,7 @@ impl Large {
             )
         };
         let lines = format!(
-            "acl {{\nenabled = true\nexplicit_snapshot_save = true\n}}\ntelemetry {{ prometheus_metrics = true }}\n{}",
+            "acl {{\nenabled = true\n}}\ntelemetry {{ prometheus_metrics = true }}\n{}",
             limits(size.budget_mb)
         );
         cluster.restart_with(0, &lines).await.unwrap();

@@ -175,7 +175,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The snapshot has every acknowledged write, unless `stale` is set. If it lacks the root keys of variables, the
     /// header `X-Drover-Unreadable-Variables` says how many new servers could not read.
     ///
-    /// Rights: With `acl.explicit_snapshot_save`, a policy must list `snapshot-save`.
+    /// Rights: A policy must list `snapshot-save`, unless `acl.explicit_snapshot_save` is false.
     Get "/v1/operator/snapshot" Read [Cluster(Scope::Operator, SnapshotSave)] => snapshot::save(),
         query("stale").answers(&[Bytes]);
     /// Restore a snapshot
