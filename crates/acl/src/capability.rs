@@ -94,6 +94,13 @@ impl Granted {
         self.0 = capabilities.iter().fold(self.0, |bits, capability| bits | 1 << *capability as u32);
     }
 
+    /// Without the capabilities that are not listed.
+    pub(crate) fn only(self, listed: &[Capability]) -> Granted {
+        let mut mask = Granted::default();
+        mask.add(listed);
+        Granted(self.0 & mask.0)
+    }
+
     pub(crate) fn denies(self) -> bool {
         self.has(Capability::Deny)
     }

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use model::ingress;
+
+use crate::rights::PATTERNS_GRANT_IN_INGRESS;
 use crate::{Capability, Rights, Scope};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +63,23 @@ impl fmt::Display for Right<'_> {
                 quoted(path),
                 quoted(namespace)
             ),
+        }?;
+        if self.is_beyond_patterns() {
+            f.write_str(", by a rule with that name and no pattern")
+        } else {
+            Ok(())
+        }
+    }
+}
+
+impl Right<'_> {
+    fn is_beyond_patterns(&self) -> bool {
+        match self {
+            Right::In(ingress::NAMESPACE, any) => {
+                !any.iter().any(|one| PATTERNS_GRANT_IN_INGRESS.contains(one))
+            }
+            Right::Variable(ingress::NAMESPACE, ..) => true,
+            _ => false,
         }
     }
 }

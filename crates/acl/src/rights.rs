@@ -2,14 +2,32 @@
 //!
 //! Rules for the same name add up, and `deny` among them wins. An exact name beats every pattern. Of several patterns
 //! the one with the most literal characters counts, and of equals the last in byte order, as in Nomad.
+//!
+//! The ingress's namespace holds the private keys of all teams' hosts, so a pattern only lets a caller look at its jobs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::ingress;
 use model::name_rules::glob;
 
 use crate::capability::Granted;
 use crate::{Capability, Policy, Scope};
+
+/// All that a pattern can grant in the ingress's namespace. None of these runs code there, or reads a task's files.
+pub(crate) const PATTERNS_GRANT_IN_INGRESS: &[Capability] = &[
+    Capability::Deny,
+    Capability::ListJobs,
+    Capability::ParseJob,
+    Capability::ReadJob,
+    Capability::ReadLogs,
+    Capability::ReadJobScaling,
+    Capability::ListScalingPolicies,
+    Capability::ReadScalingPolicy,
+    Capability::CsiListVolume,
+    Capability::CsiReadVolume,
+    Capability::HostVolumeRead,
+];
 
 /// What one caller may do. The default allows nothing. A clone is O(1).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -136,7 +154,17 @@ impl Rights {
     }
 
     fn granted(&self, scope: Scope, name: &str) -> Granted {
-        self.rules(scope).and_then(|rules| rules.closest(name)).copied().unwrap_or_default()
+        let Some(rules) = self.rules(scope) else { return Granted::default() };
+        let is_of_ingress = |name: &str| name.split('\0').next() == Some(ingress::NAMESPACE);
+        match scope {
+            Scope::Namespace if is_of_ingress(name) && !rules.exact.contains_key(name) => {
+                rules.closest(name, |_, _| true).only(PATTERNS_GRANT_IN_INGRESS)
+            }
+            Scope::Variable if is_of_ingress(name) => {
+                rules.closest(name, |pattern, granted| is_of_ingress(pattern) || granted.denies())
+            }
+            _ => rules.closest(name, |_, _| true),
+        }
     }
 
     fn rules(&self, scope: Scope) -> Option<&Rules> {
@@ -149,12 +177,15 @@ impl Rules {
         self.exact.iter().chain(&self.patterns)
     }
 
-    fn closest(&self, name: &str) -> Option<&Granted> {
-        self.exact.get(name).or_else(|| {
-            let fitting =
-                self.patterns.iter().filter(|(pattern, _)| glob(pattern.as_bytes(), name.as_bytes()));
+    /// What the closest rule grants. Of the patterns, only those are tried for which `counts` is true.
+    fn closest(&self, name: &str, counts: impl Fn(&str, Granted) -> bool) -> Granted {
+        let closest = self.exact.get(name).or_else(|| {
+            let fitting = self.patterns.iter().filter(|(pattern, granted)| {
+                counts(pattern, **granted) && glob(pattern.as_bytes(), name.as_bytes())
+            });
             Some(fitting.max_by_key(|(pattern, _)| pattern.len() - pattern.matches('*').count())?.1)
-        })
+        });
+        closest.copied().unwrap_or_default()
     }
 }
 

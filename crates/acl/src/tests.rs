@@ -53,3 +53,35 @@ fn a_task_without_a_policy_reads_only_its_own_paths() {
     assert!(["", "/web*", "/web*/g", "/web*/g/t"].into_iter().all(reads));
     assert!(!["/", "x", "/web2", "/web*2", "/web*/g2", "/web*/g/t/x"].into_iter().any(reads));
 }
+
+#[test]
+fn only_a_rule_with_its_name_opens_the_keys_of_the_ingress() {
+    use crate::Capability::{
+        AllocExec, AllocNodeExec, DispatchJob, List, ReadFs, RegisterJob, RevertJob, SubmitJob,
+    };
+    let everything = |label: &str| {
+        let names: Vec<_> =
+            crate::Scope::Namespace.capabilities()[1..].iter().map(|one| one.name()).collect();
+        format!(
+            r#"namespace "{label}" {{ capabilities = {names:?} variables {{ path "*" {{ capabilities = ["read", "write"] }} }} }}"#
+        )
+    };
+    let reaches_keys = |rights: &Rights, namespace| {
+        let in_tasks = [SubmitJob, RegisterJob, RevertJob, DispatchJob, AllocExec, AllocNodeExec, ReadFs];
+        let stored = [Read, Write, List].map(|one| rights.variable(namespace, "certs/shop_example", one));
+        (rights.namespace(namespace, &in_tasks), stored)
+    };
+    for pattern in ["*", "in*", "ingress*", "*ingress"] {
+        let rights = rights(&[&everything(pattern)]);
+        assert_eq!(reaches_keys(&rights, "ingress"), (false, [false; 3]), "{pattern}");
+        assert!(rights.namespace("ingress", &[ReadJob]), "{pattern}");
+    }
+    assert_eq!(reaches_keys(&rights(&[&everything("*")]), "ingress-2"), (true, [true; 3]));
+    assert_eq!(
+        reaches_keys(&rights(&[&everything("*"), &everything("ingress")]), "ingress"),
+        (true, [true; 3])
+    );
+
+    let denial = r#"namespace "*" { variables { path "certs/shop_example" { capabilities = ["deny"] } } }"#;
+    assert_eq!(reaches_keys(&rights(&[denial, &everything("ingress")]), "ingress"), (true, [false; 3]));
+}
