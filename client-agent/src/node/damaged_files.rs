@@ -71,8 +71,8 @@ impl DamagedFiles {
         } else {
             ("Check the disk, and run", "repair")
         };
-        let id = self.node.id().short();
-        format!("The file {} is damaged or lost. {condition} `drover node {command} {id}`", path.display())
+        let command = model::shell::drover("node").with(command).argument(self.node.id().short());
+        format!("The file {} is damaged or lost. {condition} `{command}`", path.display())
     }
 }
 

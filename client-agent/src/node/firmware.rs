@@ -60,7 +60,7 @@ impl Firmware {
         };
         if !is_known || firmware.file.is_noted() || firmware.marks.is_noted() {
             firmware.node.change(|node| node.faults.awaits_admission = true);
-            let command = format!("drover node admit {}", firmware.node.id().short());
+            let command = model::shell::drover("node admit").argument(firmware.node.id().short()).to_string();
             tracing::error!(command, "this machine may be a clone; operator action is required");
         }
         firmware

@@ -171,8 +171,3 @@ impl Namespace {
             .collect()
     }
 }
-
-/// The flag with which a printed command reaches this namespace, and a space. Empty for the default one.
-pub fn command_flag(namespace: &str) -> String {
-    if namespace == "default" { String::new() } else { format!("-namespace={namespace} ") }
-}

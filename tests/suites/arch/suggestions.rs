@@ -7,9 +7,6 @@ use regex::Regex;
 
 use super::files::{root, sources};
 
-/// The folders whose commands are not written by `model::shell` yet.
-const UNCONVERTED: &[&str] = &["client-agent/"];
-
 /// A comment, a character, or a string, which is the group `text`. The first two may hold a quote that begins no string.
 static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r##"(?s)//[^\n]*|'(?:\\.|[^\\'])'|(?<text>r#".*?"#|"(?:\\.|[^"\\])*")"##).unwrap()
@@ -46,7 +43,7 @@ fn no_format_string_builds_a_command() {
     for path in sources() {
         let name = path.strip_prefix(root()).unwrap().to_string_lossy().into_owned();
         let is_test = name.starts_with("bench/") || name.contains("tests/") || name.ends_with("/tests.rs");
-        if !is_test && !UNCONVERTED.iter().any(|folder| name.starts_with(folder)) {
+        if !is_test {
             let source = fs::read_to_string(&path).unwrap();
             let outside_tests = source.split("\nmod tests {").next().unwrap();
             found.extend(commands_with_values(outside_tests).iter().map(|text| format!("{name}: {text}")));

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use model::namespace::command_flag;
 use model::node::call_back::{Arrival, PORTS_MAX};
+use model::shell::drover;
 use model::{Allocation, TaskRunState};
 use serde::Deserialize;
 
@@ -79,7 +79,7 @@ pub(super) async fn repair(responder: &Responder, body: &[u8]) -> HttpAnswer {
     if let Some(alloc) = running_with(responder, volume)
         && responder.volumes.has_lost_its_directory(volume).await
     {
-        let restart = format!("drover alloc restart {}{}", command_flag(&alloc.namespace), alloc.id.short());
+        let restart = drover("alloc restart").namespace(&alloc.namespace).argument(alloc.id.short());
         let text = format!(
             "{} still runs with the volume's former directory, and would go on writing there. Save what it holds, run \
              `{restart}`, and repeat this command",

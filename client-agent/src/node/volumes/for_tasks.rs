@@ -105,8 +105,9 @@ impl Volumes {
     }
 
     pub(super) fn confirmation(&self, name: &str) -> String {
-        let (name, id) = (name.replace('\'', r"'\''"), self.node.id().short());
-        format!("`drover node repair -volume '{name}' {id}` accepts it as it is")
+        let repair =
+            model::shell::drover("node repair").flag("-volume", name).argument(self.node.id().short());
+        format!("`{repair}` accepts it as it is")
     }
 
     async fn bring(&self, name: &str, alloc: &Allocation) -> Result<(), String> {
