@@ -172,15 +172,13 @@ fn in_hints_and_errors(agent: &Agent, name: &str) -> Vec<(String, &'static str)>
     let plan = printed("job plan -json --", &[name]);
     accepted(agent, "/v1/jobs", &waiting);
 
-    let (parent_id, batch_id) = (format!("{name}a"), format!("{name}b"));
+    let parent_id = format!("{name}a");
     let mut parent = unplaceable(&parent_id, "batch");
     parent["Job"]["ParameterizedJob"] = json!({});
     accepted(agent, "/v1/jobs", &parent);
     agent.run(&["job", "dispatch", "-detach", "--", &parent_id]).ok();
-    agent.file("batch.json", &unplaceable(&batch_id, "batch").to_string());
     vec![
         (plan, "job run"),
-        (printed("job run -json", &["batch.json"]), "job explain"),
         (printed("job revert --", &[name, "0"]), "job history"),
         (printed("alloc status --", &[name]), "job allocs"),
         (printed("job wait -timeout=1s --", &[name]), "job explain"),

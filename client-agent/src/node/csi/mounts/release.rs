@@ -28,8 +28,8 @@ impl Mounts {
         })
         .await?;
         let Some(point) = self.mount_without_record(key) else { return Ok(()) };
-        let why =
-            format!("the agent has lost its record of a mount; run `umount {}` on the node", point.display());
+        let point = model::shell::word(&point.to_string_lossy());
+        let why = format!("the agent has lost its record of a mount; run `umount {point}` on the node");
         Err(Trouble::new(RELEASING, why))
     }
 
