@@ -10,7 +10,7 @@ use eventually::TIMEOUT;
 use eventually::blocking::eventually;
 use tempfile::TempDir;
 
-use crate::agent_process::{AgentProcess, FIND_NO_CONSUL, tail};
+use crate::agent_process::{AgentProcess, FIND_NO_CONSUL, WRITE_NO_RULES, tail};
 use crate::reserve::free_ports;
 
 /// In the recordings, `operator:write` saves a backup.
@@ -59,8 +59,9 @@ impl Agent {
         let ports = free_ports(3).unwrap();
         let config = dir.path().join("agent.hcl");
         let [http, rpc, serf] = ports[..] else { panic!("three ports were asked for") };
-        let ports =
-            format!("ports {{\n  http = {http}\n  rpc = {rpc}\n  serf = {serf}\n}}\n{FIND_NO_CONSUL}");
+        let ports = format!(
+            "ports {{\n  http = {http}\n  rpc = {rpc}\n  serf = {serf}\n}}\n{FIND_NO_CONSUL}{WRITE_NO_RULES}"
+        );
         let data = dir.path().join("data");
         fs::write(&config, format!("data_dir = \"{}\"\n{ports}{block}", data.display())).unwrap();
         let mut command = Command::new(program);

@@ -60,6 +60,24 @@ impl Drop for AgentProcess {
 /// Keeps an agent from the Consul of the machine that runs the tests.
 pub const FIND_NO_CONSUL: &str = "discovery { find_consul = false }\n";
 
+/// Keeps an agent from the firewall of that machine, where a killed agent would leave its rules. Tests of the guard have
+/// network namespaces of their own.
+pub const WRITE_NO_RULES: &str = "client { guard_private_ports = false, allow_cloud_metadata = true }\n";
+
+/// Writes [`WRITE_NO_RULES`] into a file in `dir`, and returns the flag that loads it. `None` for a program of an earlier
+/// release, which writes none.
+///
+/// # Errors
+/// When the file cannot be written.
+pub fn write_no_rules(program: &Path, dir: &Path) -> io::Result<Option<String>> {
+    let file = dir.join("write-no-rules.hcl");
+    if !file.exists() {
+        fs::write(&file, WRITE_NO_RULES)?;
+    }
+    let is_own = crate::program::find().is_ok_and(|own| own == program);
+    Ok(is_own.then(|| format!("-config={}", file.display())))
+}
+
 /// Writes [`FIND_NO_CONSUL`] into a file in `dir`, and returns the flag that loads it. `None` for a program of an earlier
 /// release, which would refuse the key.
 ///

@@ -17,7 +17,7 @@ use anyhow::{Context, bail, ensure};
 use eventually::within;
 use tempfile::TempDir;
 
-use crate::agent_process::{AgentProcess, tail};
+use crate::agent_process::{self, AgentProcess, tail};
 use crate::fault::process::{self, Signal};
 use crate::reserve::free_ports;
 use machine::kill_below;
@@ -237,11 +237,11 @@ impl Cluster {
         let name = self.agents[number].name.clone();
         let log = self.dir.path().join(format!("{name}.log"));
         let bin = self.agents[number].bin.as_ref().unwrap_or(&self.bin);
-        let (mut program, flag) =
-            (Command::new(bin), crate::agent_process::find_no_consul(bin, self.dir.path())?);
+        let (mut program, dir) = (Command::new(bin), self.dir.path());
+        let flags = [agent_process::find_no_consul(bin, dir)?, agent_process::write_no_rules(bin, dir)?];
         let child = AgentProcess::start(
             program.envs(env.iter().copied()),
-            flag.as_deref().as_slice(),
+            &Vec::from_iter(flags.iter().flatten().map(String::as_str)),
             &self.config(&name),
             log,
         )

@@ -28,6 +28,7 @@ const BY_PATH: &[&str] = &[
     "client-agent/src/node/disk_probe.rs",
     "client-agent/src/node/fingerprint.rs",
     "client-agent/src/node/identity.rs",
+    "client-agent/src/node/listeners.rs",
     "client-agent/src/node/marks.rs",
     "client-agent/src/node/firmware.rs",
     "client-agent/src/node/plugin_program.rs",

@@ -42,9 +42,9 @@ pub(crate) struct Agent {
     pub(crate) address: String,
 }
 
-/// A configuration block that lets the OS choose all ports, and keeps the agent from the machine's Consul.
-pub(crate) const FREE_PORTS: &str =
-    "ports {\n  http = 0\n  rpc = 0\n  serf = 0\n} discovery { find_consul = false }\n";
+/// A configuration block that lets the OS choose all ports, and keeps the agent from the machine's Consul and firewall.
+pub(crate) const FREE_PORTS: &str = "ports {\n  http = 0\n  rpc = 0\n  serf = 0\n} discovery { find_consul = false } \
+     client { guard_private_ports = false, allow_cloud_metadata = true }\n";
 
 impl Agent {
     /// Starts `agent FLAGS` with a configuration and waits until it has started.
