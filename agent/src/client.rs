@@ -129,7 +129,7 @@ pub fn network_options(config: &Config) -> Result<Options, AgentError> {
         dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
         probes_networks: client.probe_networks,
         guards_private_ports: client.guard_private_ports,
-        trusted_networks: Vec::new(),
+        trusted_networks: config.trusted_ranges(),
         closed_metadata: if client.allow_cloud_metadata {
             Vec::new()
         } else {

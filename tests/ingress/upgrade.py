@@ -88,7 +88,7 @@ def the_old_release_serves_a_site_and_a_private_port_to_visitors(world: World) -
 def the_new_binary_names_what_the_upgrade_closes(new: Path, world: World) -> None:
     first = world.machines[0]
     validated = first.run("sh", "-c", '"$0" config validate "$1" 2>&1', new, first.dir / "config")
-    assert "env.allowlist" in validated and "also behind NAT" in validated, validated
+    assert "env.allowlist" in validated and "callers with a public one" in validated, validated
     # `cluster init` has closed these from the start.
     assert not any(word in validated for word in ("API serves", "RPC serves", "qemu", "Podman", "namespace.")), (
         validated

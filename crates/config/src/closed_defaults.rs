@@ -140,7 +140,7 @@ impl Config {
             ),
             (
                 (has_interface || self.tls.managed) && client.guard_private_ports,
-                "A task's port on a private address refuses callers with a public one, also behind NAT",
+                "A task's port on a private address refuses callers with a public one",
                 "trusted_networks",
                 LIST_RANGES,
             ),

@@ -13,6 +13,7 @@ const APPENDED: &[&str] =
 
 /// Blocks in which an explicit 0 or `false` overrides.
 const EXPLICIT: &[&str] = &[
+    "acl.explicit_snapshot_save",
     "autopilot",
     "client.no_host_uuid",
     "client.template.consul_retry",

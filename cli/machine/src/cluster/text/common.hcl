@@ -25,10 +25,7 @@ tls {
   additional_names = @additional_names@ # Further names and addresses under which users reach a server.
 }
 
-acl {
-  enabled                = true
-  explicit_snapshot_save = true
-}
+acl { enabled = true }
 
 # The log is in the folder "audit" of data_dir, with one file a day, or more on a busy day. It stays below 1 GB.
 audit {
@@ -40,7 +37,7 @@ audit {
   filter "probes" { endpoints = ["/v1/agent/health", "/v1/metrics"] }
 }
 
-# Metrics need no token, and show the names of jobs.
+# Only the metrics that name a job need a token.
 telemetry {
   prometheus_metrics         = true
   publish_node_metrics       = true
