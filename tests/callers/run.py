@@ -13,8 +13,11 @@ import keys
 import names
 import rig
 import table
+import tasks
 from rig.machines import isolate
 from site_of_case import Site
+
+CASES = table.CASES | keys.CASES | names.CASES | tasks.CASES
 
 
 def main(drover: str, *chosen: str) -> None:
@@ -23,7 +26,7 @@ def main(drover: str, *chosen: str) -> None:
     def on_its_own_site(case: Callable[[Site], None], clean_up: rig.CleanUp) -> None:
         case(Site(scratch, Path(drover).resolve(), clean_up))
 
-    cases = {name: partial(on_its_own_site, case) for name, case in (table.CASES | keys.CASES | names.CASES).items()}
+    cases = {name: partial(on_its_own_site, case) for name, case in CASES.items()}
     rig.main(cases, chosen, jobs=int(os.environ.get("JOBS", 4)))
 
 
