@@ -57,10 +57,7 @@ fn await_attention(agent: &Agent, part: &str) -> String {
 
 fn confirm(agent: &Agent, volume: &str) {
     let node = agent.get("/v1/nodes")[0]["ID"].as_str().unwrap().to_owned();
-    await_attention(
-        agent,
-        &format!("`drover node repair -volume {} {node:.8}`", model::shell::word(&volume)),
-    );
+    await_attention(agent, &format!("`drover node repair -volume {} {node:.8}`", model::shell::word(volume)));
     agent.run(&["node", "repair", "-volume", volume, &node]).ok();
 }
 

@@ -63,7 +63,7 @@ async fn hold(args: &AllocHold, console: Console) -> Result<u8, Failure> {
     }
     console.line(format!(
         "{name} is held stopped on {node}. To start it again, run `{}`",
-        drover("alloc release").namespace(&alloc.namespace).argument(&shown)
+        drover("alloc release").namespace(&alloc.namespace).argument(shown)
     ));
     Ok(0)
 }

@@ -38,7 +38,7 @@ async fn run(args: &NodeAdmit, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!(
             "The agent at {} has this node's id too, and may run the same tasks. Decide about it first with `{}`.",
             output::visible(&other.address),
-            drover("node copies").argument(&short_id)
+            drover("node copies").argument(short_id)
         )));
     }
     if !node.attributes.contains_key(AWAITS_ADMISSION) {

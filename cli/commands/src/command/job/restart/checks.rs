@@ -138,6 +138,6 @@ pub(super) async fn until_passing(
     let id = output::id(id, verbose);
     Err(Failure::new(format!(
         "Allocation {id:?} does not pass its checks after its restart; see `{}`",
-        drover("alloc checks").argument(&id)
+        drover("alloc checks").argument(id)
     )))
 }
