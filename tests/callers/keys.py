@@ -61,6 +61,19 @@ def a_nodes_own_acl_block_opens_nothing_while_its_servers_have_none(site: Site) 
     assert is_refused(visit(node), "networks")
 
 
+def a_region_with_acls_forwards_no_visitor_to_a_region_without(site: Site) -> None:
+    west = site.by_hand('region = "west"\n' + SERVER)
+    east = site.by_hand('region = "east"\n' + SERVER + ACLS + trusting(west.private))
+    bootstrap(east)
+    east.drover("server", "join", f"{west.private}:4647")
+    assert eventually("a response of the other region", lambda: east.get("/v1/namespaces?region=west"))
+    assert is_refused(visit(east, "/v1/namespaces?region=west"), "networks")
+    assert is_refused(visit(east, "/v1/namespace/a?region=west", "-d", '{"Name": "a"}'), "networks")
+    page = "/ui/administration/namespaces?region=west"
+    assert "Default shared namespace" in west.run(*CURL, f"http://{east.private}:4646{page}")
+    assert "Default shared namespace" not in visit(east, page)
+
+
 def a_refused_node_logs_the_key_and_a_server_does_not_start_without_its_nodes(site: Site) -> None:
     server = site.by_hand(SERVER + ACLS)
     bootstrap(server)
@@ -131,6 +144,7 @@ CASES = {
         a_visitor_is_refused_on_every_port_until_a_key_lists_it,
         a_visitor_gets_no_first_token,
         a_nodes_own_acl_block_opens_nothing_while_its_servers_have_none,
+        a_region_with_acls_forwards_no_visitor_to_a_region_without,
         a_refused_node_logs_the_key_and_a_server_does_not_start_without_its_nodes,
         a_server_does_not_start_without_its_peers,
         loopback_serves_no_foreign_host_name,

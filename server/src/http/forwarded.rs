@@ -12,6 +12,7 @@ use super::routes::{Access, Route};
 use crate::http::HttpApp;
 use app::nodes::exec_stream::ExecStream;
 use app::requests::error::ApiError;
+use app::requests::forward::VISITOR_HEADER;
 use app::requests::message::{Origin, Request, Response};
 
 /// True if only the leader can answer the request.
@@ -38,6 +39,13 @@ pub(crate) async fn open_exec_stream(
 }
 
 async fn admit(app: &HttpApp, request: &Request, from: IpAddr) -> Result<Entry, ApiError> {
+    if let Some(visitor) = request.headers.get(VISITOR_HEADER).filter(|_| !app.acls_enabled()) {
+        return Err(ApiError::Forbidden(format!(
+            "The server that was to answer has no ACLs, so it serves only private addresses. To let {} in, add its range \
+             to trusted_networks in the configuration of the agent that you have called.",
+            transport::cut_for_log(&String::from_utf8_lossy(visitor.as_bytes()))
+        )));
+    }
     if request.hops > 0 {
         return Ok(Entry::default());
     }

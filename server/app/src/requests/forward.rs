@@ -31,8 +31,11 @@ const SMALL_BODY_MAX: usize = 64 << 10;
 const LARGE_READS: [&str; 5] = ["/plan", "/whatif", "/jobs/statuses", "/jobs/parse", "/search/fuzzy"];
 /// Says that the sender can keep a response of Consul's API that comes in pieces. An agent of 0.4.0 needs it whole.
 pub const KEEPS_PIECES_HEADER: &str = "x-drover-keeps-pieces";
+/// The address of a caller whom the first agent serves only because it has ACLs. A server without them refuses it.
+pub const VISITOR_HEADER: &str = "x-drover-visitor";
 /// The headers that are forwarded.
-const FORWARDED_HEADERS: [&str; 6] = [
+const FORWARDED_HEADERS: [&str; 7] = [
+    VISITOR_HEADER,
     api::snapshot::KEY_HEADER,
     api::csi::SECRETS_HEADER,
     "x-nomad-token",

@@ -3,8 +3,9 @@
 use std::net::SocketAddr;
 use std::sync::OnceLock;
 
+use app::requests::forward::VISITOR_HEADER;
 use config::{OpenPort, RefusedCaller};
-use http::header::HOST;
+use http::header::{HOST, HeaderValue};
 use transport::Stream;
 
 use crate::HttpOptions;
@@ -19,15 +20,19 @@ pub(super) struct ConnectionGuard {
     has_certificate: bool,
     /// A client agent may learn at any time that its servers have no ACLs, so each request asks for the verdict.
     verdict: OnceLock<Result<(), RefusedCaller>>,
+    /// The caller's address, if an API without ACLs would refuse it.
+    visitor: OnceLock<Option<HeaderValue>>,
 }
 
 impl ConnectionGuard {
     pub(super) fn new(options: HttpOptions, stream: &Stream, remote: SocketAddr, local: SocketAddr) -> Self {
         let (has_tls, has_certificate) = (stream.has_tls(), stream.has_certificate());
-        ConnectionGuard { options, remote, local, has_tls, has_certificate, verdict: OnceLock::new() }
+        let (verdict, visitor) = Default::default();
+        ConnectionGuard { options, remote, local, has_tls, has_certificate, verdict, visitor }
     }
 
-    pub(super) fn admit<B>(&self, request: &http::Request<B>) -> Result<(), RefusedCaller> {
+    /// Refuses the request, or marks it if it must not be forwarded to a server without ACLs.
+    pub(super) fn admit<B>(&self, request: &mut http::Request<B>) -> Result<(), RefusedCaller> {
         let callers = &self.options.callers;
         let admit = |port| callers.admit_connection(port, self.remote, self.local);
         let is_open = if self.has_certificate {
@@ -39,6 +44,9 @@ impl ConnectionGuard {
             admit(OpenPort::Bootstrap)?;
             true
         } else {
+            if let Some(address) = self.visitor.get_or_init(|| self.visitors_address()) {
+                request.headers_mut().insert(VISITOR_HEADER, address.clone());
+            }
             false
         };
         // A browser refuses the agent's certificate under a foreign name.
@@ -48,6 +56,12 @@ impl ConnectionGuard {
             }
         }
         Ok(())
+    }
+
+    fn visitors_address(&self) -> Option<HeaderValue> {
+        let address = self.remote.ip();
+        self.options.callers.admit_address(OpenPort::Api, address).err()?;
+        address.to_string().parse().ok()
     }
 }
 

@@ -142,8 +142,8 @@ async fn connection(
     if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_notsent_lowat(UNSENT_MAX) {
         tracing::debug!(%error, "cannot limit what the kernel holds of an answer");
     }
-    let service = hyper::service::service_fn(move |request: http::Request<hyper::body::Incoming>| {
-        let response = match guard.admit(&request) {
+    let service = hyper::service::service_fn(move |mut request: http::Request<hyper::body::Incoming>| {
+        let response = match guard.admit(&mut request) {
             Ok(()) => respond(Origin::Direct { remote, local }, request.map(Body::new)),
             Err(refusal) => forbid(remote, &refusal, Body::new(request.into_body())),
         };

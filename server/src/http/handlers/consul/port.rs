@@ -17,6 +17,7 @@ use crate::http::pipeline::listener::accept;
 use crate::http::pipeline::{budget, cross_site, read};
 use crate::http::serve::outgoing;
 use app::requests::answer_memory::AnswerMemory;
+use app::requests::forward::VISITOR_HEADER;
 use app::requests::message::{Request, Response};
 use app::requests::peers::Peers;
 
@@ -85,7 +86,8 @@ fn translate(node: NodeId, uri: &Uri, given: &HeaderMap) -> Request {
     let token =
         given.get("x-consul-token").cloned().or_else(|| tokens.first()?.strip_prefix("token=")?.parse().ok());
     let mut headers = HeaderMap::new();
-    for (name, value) in [("x-nomad-token", token), ("authorization", given.get("authorization").cloned())] {
+    let kept = ["authorization", VISITOR_HEADER].map(|name| (name, given.get(name).cloned()));
+    for (name, value) in [("x-nomad-token", token)].into_iter().chain(kept) {
         headers.extend(value.map(|value| (http::HeaderName::from_static(name), value)));
     }
     let target = format!("/v1/consul{}?node_id={node}&{}", uri.path(), query.join("&"));

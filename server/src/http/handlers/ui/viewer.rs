@@ -16,6 +16,7 @@ use crate::http::pipeline::{address, destination, router};
 use app::nodes::exec_stream::ExecStream;
 use app::requests::caller::Denial;
 use app::requests::error::ApiError;
+use app::requests::forward::VISITOR_HEADER;
 use app::requests::message::{Body, Request, Response};
 
 /// How long a page waits for what it can do without, such as the usage that a silent client would report.
@@ -93,6 +94,9 @@ impl Viewer {
         headers.insert("user-agent", HeaderValue::from_static("Drover web interface"));
         if let Some(secret) = HeaderValue::from_str(&self.secret).ok().filter(|secret| !secret.is_empty()) {
             headers.insert("x-nomad-token", secret);
+        }
+        if let Some(visitor) = self.request.headers.get(VISITOR_HEADER) {
+            headers.insert(VISITOR_HEADER, visitor.clone());
         }
         let separator = if call.target.contains('?') { '&' } else { '?' };
         let region = self.region.as_ref().map(|region| format!("{separator}region={}", ui::encode(region)));
