@@ -6,6 +6,7 @@ how they wait. No step is repeated and no case sleeps: each step waits for the c
 
 import functools
 import json
+import re
 import shutil
 import sys
 import time
@@ -16,6 +17,8 @@ import record
 from changes import PENDING, Cluster
 from conditions import BEFORE, edited
 from rig.wait import PATIENCE_SECONDS
+
+CLOSED_DEFAULTS = re.compile(r"These defaults concern this configuration.*\n(  \* .*\n)+")
 
 program, address, *chosen = sys.argv[1:]
 cluster = Cluster(address)
@@ -83,12 +86,15 @@ def case(name, needs="server"):
     return register
 
 
-def compare_step(recorded, *others):
-    """Nomad's `var put` prints the secrets that it has stored. Drover's prints the other fields, unless `-out` asks."""
+def compare_step(recorded, printed, *others):
+    """Drover's `var put` prints no secrets unless `-out` asks, and its `config validate` also lists closed defaults."""
     variable = record.as_json(recorded["stdout"])
     if recorded["argv"][:2] == ["var", "put"] and "-out" not in recorded["argv"] and variable:
-        recorded = recorded | {"stdout": json.dumps(variable | {"Items": {}}, indent=2)}
-    return recorded_compare_step(recorded, *others)
+        del variable["Items"]
+        recorded = recorded | {"stdout": json.dumps(variable, indent=2)}
+    if recorded["argv"][:2] == ["config", "validate"]:
+        printed = printed | {"stderr": CLOSED_DEFAULTS.sub("", printed["stderr"])}
+    return recorded_compare_step(recorded, printed, *others)
 
 
 recorded_compare_step, record.cmp_step = record.cmp_step, compare_step

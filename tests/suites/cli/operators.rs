@@ -66,9 +66,10 @@ fn variables_are_written_read_and_locked() {
         "{conflict}"
     );
     let changed: Value = serde_json::from_str(&put(&["-force", "app/db", "user=you"]).ok()).unwrap();
-    assert_eq!(changed["Items"], serde_json::json!({"user": "you"}));
+    assert_eq!(changed.get("Items"), None);
     let index = changed["ModifyIndex"].to_string();
-    put(&["-check-index", &index, "app/db", "user=they"]).ok();
+    let shown = put(&["-check-index", &index, "-out", "json", "app/db", "user=they"]).ok();
+    assert_eq!(serde_json::from_str::<Value>(&shown).unwrap()["Items"], serde_json::json!({"user": "they"}));
     let (exit, hcl) = with_input(
         &agent,
         &["var", "put", "-in", "hcl", "-out", "hcl", "-"],

@@ -35,6 +35,15 @@ pub fn table(variable: &VariableDecrypted, heading: impl Fn(&str) -> String) -> 
 
 /// A variable as JSON, with two-space indentation and a fixed field order.
 pub fn json(variable: &VariableDecrypted) -> String {
+    json_with(variable, Some(variable.items.iter().flatten().inserted()))
+}
+
+/// The same without the field `Items`. An empty one would say that the variable has none.
+pub fn json_without_items(variable: &VariableDecrypted) -> String {
+    json_with(variable, None)
+}
+
+fn json_with(variable: &VariableDecrypted, items: Option<BTreeMap<&String, &String>>) -> String {
     #[derive(Serialize)]
     #[serde(rename_all = "PascalCase")]
     struct Written<'a> {
@@ -44,7 +53,8 @@ pub fn json(variable: &VariableDecrypted) -> String {
         modify_index: u64,
         create_time: i64,
         modify_time: i64,
-        items: BTreeMap<&'a String, &'a String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        items: Option<BTreeMap<&'a String, &'a String>>,
         #[serde(skip_serializing_if = "Option::is_none")]
         lock: &'a Option<api::variables::VariableLock>,
     }
@@ -55,7 +65,7 @@ pub fn json(variable: &VariableDecrypted) -> String {
         modify_index: variable.modify_index,
         create_time: variable.create_time,
         modify_time: variable.modify_time,
-        items: variable.items.iter().flatten().inserted(),
+        items,
         lock: &variable.lock,
     };
     // Serializing a variable cannot fail.

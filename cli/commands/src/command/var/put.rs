@@ -88,22 +88,20 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     if !warnings.is_empty() {
         console.error(warnings);
     }
-    let mut written: VariableDecrypted = decode(ERROR_PREFIX, &written)?;
+    let written: VariableDecrypted = decode(ERROR_PREFIX, &written)?;
     // The output lands in a pipeline's log or a terminal's history, and -merge would also show the stored values.
-    let form = if args.out.out.as_deref().is_none_or(str::is_empty) {
-        written.items = None;
-        if console.terminal() { out::Form::None } else { form }
-    } else {
-        form
-    };
+    let shows_items = args.out.out.as_deref().is_some_and(|out| !out.is_empty());
     // Without -merge, scripts get Nomad's word for every write.
     let verb = if args.merge && variable.modify_index > 0 { "Updated" } else { "Created" };
     let done = format!("{verb} variable {path:?} with modify index {}", written.modify_index);
-    if form == out::Form::None {
+    if form == out::Form::None || !shows_items && console.terminal() {
         console.line(done);
-    } else {
+    } else if shows_items {
         say(done);
         out::print(console, &form, &written)?;
+    } else {
+        say(done);
+        console.raw_line(crate::view::var::json_without_items(&written));
     }
     Ok(0)
 }
