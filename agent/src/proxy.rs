@@ -45,7 +45,7 @@ impl Local {
             prometheus: config.telemetry.prometheus_metrics,
             public_job_metrics: config.telemetry.public_job_metrics,
             servers: with_ports(&servers(config, &nowhere)),
-            config: serde_json::to_value(config).unwrap_or_default(),
+            config: config.shown(),
         }
     }
 

@@ -78,7 +78,7 @@ pub(super) fn options(
             .collect(),
         ui: config.ui.clone(),
         // Serializing plain data cannot fail, and an empty response is better than a failed start.
-        config_json: serde_json::to_value(config).unwrap_or_default(),
+        config_json: config.shown(),
         local_agent: config.client.enabled.then_some(local as Arc<dyn server::LocalAgent>),
     }
 }

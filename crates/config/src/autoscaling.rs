@@ -13,7 +13,6 @@ pub struct Autoscaling {
     pub enabled: bool,
     /// The URL of the Prometheus that checks with `source = "prometheus"` ask. It may hold a user and a password,
     /// percent-encoded.
-    #[serde(serialize_with = "without_password")]
     pub prometheus_address: String,
     /// Headers for each query, such as `Authorization` with a bearer token, or `X-Scope-OrgID`.
     #[serde(serialize_with = "without_values")]
@@ -50,11 +49,4 @@ impl Autoscaling {
 
 fn without_values<S: Serializer>(headers: &BTreeMap<String, String>, to: S) -> Result<S::Ok, S::Error> {
     to.collect_map(headers.keys().map(|name| (name, "<redacted>")))
-}
-
-fn without_password<S: Serializer>(address: &str, to: S) -> Result<S::Ok, S::Error> {
-    match address.split_once("://").zip(address.rsplit_once('@')) {
-        Some(((scheme, _), (_, host))) => to.serialize_str(&format!("{scheme}://<redacted>@{host}")),
-        None => to.serialize_str(address),
-    }
 }

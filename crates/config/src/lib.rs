@@ -35,6 +35,7 @@ mod node_cloud;
 mod notifications;
 mod plugin;
 mod server;
+mod shown;
 mod snapshot_schedule;
 mod telemetry;
 mod template;

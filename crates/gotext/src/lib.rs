@@ -17,6 +17,7 @@ pub mod strconv;
 pub mod text_file;
 mod trim;
 mod unquote;
+mod url_secrets;
 pub mod version;
 
 pub use host_port::{host_port, split_host_port};
@@ -24,3 +25,4 @@ pub use quote::{is_printed, quote, quote_ascii, quote_letter, quote_letter_ascii
 pub use redaction::Redaction;
 pub use trim::trim;
 pub use unquote::{unquote, unquote_letter};
+pub use url_secrets::{url_secrets, without_url_secrets};

@@ -8,6 +8,7 @@ use artifact::{Mode, Order, Request};
 use drivers::Driver;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use gotext::{Redaction, url_secrets, without_url_secrets};
 use model::job::Artifact;
 use nix::unistd::User;
 use tokio::io::AsyncWriteExt;
@@ -22,6 +23,8 @@ use crate::task::templates::Site;
 
 /// Artifacts of one task that are fetched at a time.
 const AT_ONCE: usize = 3;
+/// A shorter value, such as the user `git`, would be found in unrelated words of a reason.
+const SECRET_BYTES_MIN: usize = 6;
 const DESTINATION_DEFAULT: &str = "local/";
 /// The search path, proxy and certificate variables that the fetch process inherits from the agent.
 const INHERITED: &[&str] = &[
@@ -69,21 +72,22 @@ async fn fetch_one(
             Err(why) => Err(why),
         };
     fetched.map_err(|why| {
-        let source = place.variables(&Budget::default()).text(&artifact.getter_source);
-        let why = format!("failed to download artifact {:?}: {why}", without_password(&source));
+        let why = failure_without_secrets(&place.variables(&Budget::default()).artifact(artifact), &why);
         HookFailure::retriable(event::artifact_failed(now_ns(), &why))
     })
 }
 
-/// The source for an event and the log. It may be no URL, and so keeps the rest of its text as it is written.
-fn without_password(source: &str) -> String {
-    let masked = || {
-        let (scheme, rest) = source.split_once("://")?;
-        let at = rest.split(['/', '?']).next()?.rfind('@')?;
-        let (user, _) = rest[..at].split_once(':')?;
-        Some(format!("{scheme}://{user}:xxxxx{}", &rest[at..]))
-    };
-    masked().unwrap_or_else(|| source.to_owned())
+/// The text for an event and the log. The reason may repeat a part of the source or an option.
+fn failure_without_secrets(artifact: &Artifact, why: &str) -> String {
+    let source = &artifact.getter_source;
+    let options = artifact.getter_options.0.iter().map(|(name, value)| format!("?{name}={value}"));
+    let mut redaction = Redaction::default();
+    for address in options.chain([source.clone()]) {
+        let parts = url_secrets(&address).flat_map(|secret| secret.split(':'));
+        parts.filter(|part| part.len() >= SECRET_BYTES_MIN).for_each(|part| redaction.add(part));
+    }
+    let why = redaction.shown(why, "<redacted>", why.len());
+    format!("failed to download artifact {:?}: {why}", without_url_secrets(source))
 }
 
 pub(crate) fn request(
@@ -172,5 +176,20 @@ async fn run(preparation: &Preparation, request: Request) -> Result<(), String> 
         true => Ok(()),
         false if output.stdout.is_empty() => Err(format!("its process ended with {}", output.status)),
         false => Err(String::from_utf8_lossy(&output.stdout).into_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_shows_no_credential_of_the_source_or_the_options() {
+        let getter_source = "git::http://ghp_SECRET@host/a.git?ref=v1&sshkey=KEY_SECRET".into();
+        let mut artifact = Artifact { getter_source, ..Artifact::default() };
+        artifact.getter_options.0.extend([("aws_access_key_secret".to_owned(), "AWS/SECRET".to_owned())]);
+        let text = failure_without_secrets(&artifact, "v1 of ghp_SECRET@host needs AWS%2FSECRET");
+        assert!(!text.contains("SECRET") && text.contains("host/a.git?ref=v1&"), "{text}");
+        assert!(text.ends_with("v1 of <redacted>@host needs <redacted>"), "{text}");
     }
 }
