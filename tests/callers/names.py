@@ -64,6 +64,10 @@ def a_name_means_its_own_namespace_to_a_task_in_the_machines_network(site: Site)
         run_job(machine, "asks", script, namespace)
     for namespace, expected in [("default", 2), ("staging", 2), ("shop", 1)]:
         assert printed(machine, "asks", namespace).split() == [ADDRESSES[namespace]] * expected, namespace
+    # The agent is the parent of such a command, as of a script check.
+    for command in ([*DIG.split(), "db.service.consul"], ["sh", "-c", f"({DIG} db.service.consul); true"]):
+        answer = machine.drover("alloc", "exec", "-namespace=staging", "-job", "asks", *command)
+        assert answer.split() == [ADDRESSES["staging"]], answer
 
 
 CASES = {

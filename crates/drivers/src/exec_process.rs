@@ -2,11 +2,13 @@
 
 mod finish;
 mod guard;
+mod in_tasks;
 
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -21,7 +23,9 @@ use tokio::process::{Child, ChildStdin, Command};
 
 pub use finish::finish;
 pub use guard::Guard;
+pub use in_tasks::commands_in_task;
 
+use self::in_tasks::CommandInTask;
 use crate::Streams;
 
 /// How long output may still come after its command has ended.
@@ -49,6 +53,8 @@ pub struct ExecSpec {
     pub args: Vec<String>,
     /// The whole environment.
     pub env: Vec<(String, std::ffi::OsString)>,
+    /// That of the task in which the command runs.
+    pub main_process: Option<i32>,
     /// The process whose PID namespace to join; `None` for the agent's.
     pub processes_of: Option<i32>,
     pub streams: Streams,
@@ -89,6 +95,14 @@ pub trait Inlet: Send {
 struct Process {
     child: Child,
     group: Option<Pid>,
+    _listed: Arc<CommandInTask>,
+}
+
+impl Process {
+    fn new(child: Child, listed: &Arc<CommandInTask>) -> Process {
+        let pid = *listed.pid.get_or_init(|| child.id().and_then(|pid| i32::try_from(pid).ok()));
+        Process { child, group: pid.map(Pid::from_raw), _listed: listed.clone() }
+    }
 }
 
 impl ExecChild for Process {
@@ -171,8 +185,10 @@ impl Inlet for Terminal {
 }
 
 pub fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
-    let start = |spec: &ExecSpec| {
-        if matches!(spec.streams, Streams::Terminal) { with_terminal(spec) } else { with_pipes(spec) }
+    let listed = CommandInTask::list(spec.main_process);
+    let start = |spec: &ExecSpec| match spec.streams {
+        Streams::Terminal => with_terminal(spec, &listed),
+        _ => with_pipes(spec, &listed),
     };
     let started = match spec.processes_of {
         None => start(&spec),
@@ -187,6 +203,7 @@ pub fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
             spawner.join().unwrap_or_else(|_| Err("the spawning thread panicked".to_owned()))
         }),
     };
+    listed.pid.get_or_init(|| None);
     // Nomad's wording, which clients display.
     started.map_err(|error| format!("failed to start command: fork/exec {}: {error}", spec.program.display()))
 }
@@ -204,11 +221,7 @@ fn reason(error: &io::Error) -> String {
     }
 }
 
-fn group(child: &Child) -> Option<Pid> {
-    child.id().and_then(|pid| i32::try_from(pid).ok()).map(Pid::from_raw)
-}
-
-fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
+fn with_pipes(spec: &ExecSpec, listed: &Arc<CommandInTask>) -> Result<ExecProcess, String> {
     let mut command = Command::new(&spec.program);
     command.args(&spec.args).env_clear().envs(spec.env.clone());
     match &spec.streams {
@@ -222,10 +235,9 @@ fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
     command.process_group(0).kill_on_drop(true);
     let mut child = command.spawn().map_err(|error| reason(&error))?;
     let (stdout, stderr) = (or_empty(child.stdout.take()), or_empty(child.stderr.take()));
-    let group = group(&child);
-    let inlet =
-        Box::new(Pipe(child.stdin.take(), group.and_then(|pid| ProcessName::of_pid(pid.as_raw()).ok())));
-    Ok(ExecProcess { child: Box::new(Process { child, group }), inlet, stdout, stderr: Some(stderr) })
+    let (stdin, process) = (child.stdin.take(), Process::new(child, listed));
+    let inlet = Box::new(Pipe(stdin, process.group.and_then(|pid| ProcessName::of_pid(pid.as_raw()).ok())));
+    Ok(ExecProcess { child: Box::new(process), inlet, stdout, stderr: Some(stderr) })
 }
 
 fn or_empty(pipe: Option<impl AsyncRead + Send + Unpin + 'static>) -> Box<dyn AsyncRead + Send + Unpin> {
@@ -235,7 +247,7 @@ fn or_empty(pipe: Option<impl AsyncRead + Send + Unpin + 'static>) -> Box<dyn As
     }
 }
 
-fn with_terminal(spec: &ExecSpec) -> Result<ExecProcess, String> {
+fn with_terminal(spec: &ExecSpec, listed: &Arc<CommandInTask>) -> Result<ExecProcess, String> {
     let text = |error: pty_process::Error| match error {
         pty_process::Error::Io(error) => reason(&error),
         other => other.to_string(),
@@ -244,10 +256,9 @@ fn with_terminal(spec: &ExecSpec) -> Result<ExecProcess, String> {
     let command = pty_process::Command::new(&spec.program);
     let command = command.args(&spec.args).env_clear().envs(spec.env.clone()).kill_on_drop(true);
     let child = command.spawn(other_end).map_err(text)?;
-    let group = group(&child);
     let (stdout, input) = terminal.into_split();
     Ok(ExecProcess {
-        child: Box::new(Process { child, group }),
+        child: Box::new(Process::new(child, listed)),
         inlet: Box::new(Terminal(input, InputLine::default())),
         stdout: Box::new(stdout),
         stderr: None,
@@ -265,6 +276,7 @@ mod tests {
                 program: "/bin/cat".into(),
                 args: Vec::new(),
                 env: Vec::new(),
+                main_process: None,
                 processes_of: None,
                 streams: Streams::Terminal,
             };

@@ -71,13 +71,16 @@ fn search(route: Route, tasks: &[Arc<HostTask>]) -> Option<String> {
     let look_up = if route.tcp { LocalSocket::of_connection } else { LocalSocket::of_datagram };
     let socket = look_up(route.peer, route.own).ok()??;
     let holds = |main: i32| {
-        // The task's supervisor is also the parent of its orphans, and of the commands of `alloc exec`.
+        // The task's supervisor is also the parent of its orphans, and in a container of the commands of `alloc exec`.
         let supervisor = processes::parent(main).filter(|parent| *parent > 1).unwrap_or(main);
-        let others = processes::descendants(supervisor)
-            .into_iter()
-            .map(|process| process.pid)
-            .filter(|pid| *pid != main);
-        std::iter::once(main).chain(others).any(|pid| socket.is_held_by(pid.unsigned_abs()))
+        let commands = drivers::exec_process::commands_in_task(main);
+        let parents = commands.iter().copied().chain([supervisor]);
+        let others =
+            parents.flat_map(processes::descendants).map(|process| process.pid).filter(|pid| *pid != main);
+        std::iter::once(main)
+            .chain(commands.iter().copied())
+            .chain(others)
+            .any(|pid| socket.is_held_by(pid.unsigned_abs()))
     };
     tasks.iter().find(|task| task.pid.is_some_and(holds)).map(|task| task.namespace.clone())
 }

@@ -22,10 +22,10 @@ pub(super) fn run(
     (launch.args, launch.fallback) = (args.to_vec(), None);
     let missing = |error: String| format!("failed to start command: {error}");
     let mut processes_of = None;
+    let start = files::read_start(&task.dirs.control).ok().flatten();
+    let main_process = start.and_then(|start| start.task).filter(|task| task.runs()).map(|task| task.pid);
     if let RootSpec::Own(own) = &launch.root {
-        let start = files::read_start(&task.dirs.control).ok().flatten();
-        let pid = start.and_then(|start| start.task).filter(|task| task.runs()).map(|task| task.pid);
-        let pid = pid.ok_or("the task has no process any more")?;
+        let pid = main_process.ok_or("the task has no process any more")?;
         finds(pid, &launch).map_err(missing)?;
         processes_of = own.own_pids.then_some(pid);
         launch.root = RootSpec::Shared { pid, capabilities: own.capabilities };
@@ -44,6 +44,7 @@ pub(super) fn run(
         program: exe.to_owned(),
         args,
         env,
+        main_process,
         processes_of,
         streams: exec.streams,
     })
