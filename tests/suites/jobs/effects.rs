@@ -54,6 +54,10 @@ async fn a_release_that_drops_something_in_use_needs_consent() {
     start(&site, "web", &web).await;
     assert!(!plan(&site, &web.changed()).await.contains("[drops-"));
 
+    let public = serves("web", 29_801, "a").replace("29801 }", "29801, host_network = \"public\" }");
+    let text = plan(&site, &service("web").with(public)).await;
+    assert!(text.contains("port 29801 leaves the host network \"default\""), "{text}");
+
     let text = plan(&site, &service("web")).await;
     for part in
         ["\"data\"", "[drops-data]", "www.example.org", "[drops-host]", "[drops-service]", "[drops-port]"]

@@ -90,14 +90,21 @@ fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
             found.push(Effect::DropsService.mistake(group, &why));
         }
     }
-    for ((port, _), group) in before
+    for ((port, network), group) in before
         .ports
         .iter()
         .filter(|(port, group)| groups.contains(*group) && !after.ports.contains_key(*port))
     {
-        let why = format!(
-            "the running version has the static port {port}, and this one does not, so calls to it will fail"
-        );
+        let why = if after.ports.keys().any(|(other, _)| other == port) {
+            let network = if network.is_empty() { "default" } else { network };
+            format!(
+                "the static port {port} leaves the host network {network:?}, so calls to its address there will fail"
+            )
+        } else {
+            format!(
+                "the running version has the static port {port}, and this one does not, so calls to it will fail"
+            )
+        };
         found.push(Effect::DropsPort.mistake(group, &why));
     }
     found.truncate(MISTAKES_MAX);
