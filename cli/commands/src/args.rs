@@ -72,7 +72,9 @@ pub fn parse(root: &Command, argv: impl IntoIterator<Item = OsString>) -> Result
             let workaround = found.command.workaround.map(|text| format!("; {text}")).unwrap_or_default();
             Err(Refusal::error(format!("{} is not supported yet{workaround}", found.full_name())))
         }
-        (None, Kind::NeedsLinux) => Err(Refusal::error(needs_linux::message(&found.path.join(" ")))),
+        (None, Kind::NeedsLinux) => {
+            Err(Refusal::error(needs_linux::message(&command_named(&found.path.join(" ")))))
+        }
         (None, Kind::Runnable(run)) => parse_flags(&found).map(|line| Invocation {
             command: found.command,
             run,

@@ -66,7 +66,7 @@ pub fn command(client_errors: Option<ClientErrors>) -> Command {
 }
 
 fn needs_linux() -> Failure {
-    Failure::new(commands::command::needs_linux::message("import -check"))
+    Failure::new(commands::command::needs_linux::message(&model::shell::drover("import -check")))
 }
 
 async fn run_check(args: &ImportArgs, client_errors: ClientErrors, console: Console) -> Result<u8, Failure> {

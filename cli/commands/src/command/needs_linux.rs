@@ -1,6 +1,7 @@
 //! The commands that run or set up an agent. The binary for workstations lists them, and refuses them.
 
-use crate::args::command_named;
+use model::shell::Suggestion;
+
 use crate::definition::{Command, Kind};
 
 /// A command's name, and its line in the help text.
@@ -28,11 +29,9 @@ impl Listing {
     }
 }
 
-/// `command` is without the program's name.
-pub fn message(command: &str) -> String {
+pub fn message(command: &Suggestion) -> String {
     format!(
-        "\"{}\" needs Linux and the full binary, and this is the binary for workstations. Run it on a \
-         Linux machine that has Drover installed.",
-        command_named(command)
+        "\"{command}\" needs Linux and the full binary, and this is the binary for workstations. Run it on a \
+         Linux machine that has Drover installed."
     )
 }
