@@ -54,6 +54,9 @@ class Host:
             f'name = "{self.name}"\ndata_dir = "{self.dir}"\nbind_addr = "{self.ip}"\n'
             f'acl {{ enabled = {json.dumps(mesh.acl)} }}\n'
         )
+        if self.server and mesh.acl and mesh.program != os.environ.get("DROVER_PREVIOUS"):
+            # These clusters have no TLS.
+            text += f'trusted_networks = ["{OUTSIDE}/24"]\n'
         if self.server:
             text += f'server {{\n enabled = true\n bootstrap_expect = {len(mesh.servers)}\n'
             text += f' heartbeat_grace = "{mesh.heartbeat_grace}"\n'

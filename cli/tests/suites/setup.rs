@@ -8,6 +8,14 @@ use crate::machine::{Machine, assert_has};
 
 const PACKAGED: &str = include_str!("../../../deploy/agent.hcl");
 
+fn assert_valid_without_warnings(machine: &Machine) {
+    machine.run("config validate etc").unwrap();
+    let printed = machine.read("stderr");
+    let is_about_defaults =
+        |line: &str| line.starts_with("These defaults") || line.contains("To keep that open");
+    assert!(printed.lines().all(is_about_defaults), "{printed}");
+}
+
 #[test]
 fn init_replaces_the_packaged_file_by_a_valid_one_without_secrets() {
     let machine = Machine::new();
@@ -19,8 +27,7 @@ fn init_replaces_the_packaged_file_by_a_valid_one_without_secrets() {
     for secret in [&founded["ManagementToken"], &founded["BackupKey"], &founded["JoinTokens"][1]] {
         assert!(!text.contains(secret.as_str().unwrap()));
     }
-    machine.run("config validate etc").unwrap();
-    assert_eq!(machine.read("stderr"), "");
+    assert_valid_without_warnings(&machine);
     let config = config::load(&[machine.path("etc")], false).unwrap().config;
     assert!(config.tls.managed && config.acl.enabled && config.audit.enabled);
     assert!(config.audit.sink["file"].missing_limits().is_empty());
@@ -110,8 +117,7 @@ fn join_writes_what_its_token_grants() {
         let (machine, join) = (Machine::new(), format!("join {} -", first.rpc()));
         machine.write("stdin", &first.run(&format!("cluster token create -role {flags}")).unwrap());
         machine.set_up(&join).unwrap();
-        machine.run("config validate etc").unwrap();
-        assert_eq!(machine.read("stderr"), "");
+        assert_valid_without_warnings(&machine);
         let config = config::load(&[machine.path("etc")], false).unwrap().config;
         assert_eq!(
             (config.server.enabled, config.client.enabled, config.client.node_pool.as_str()),

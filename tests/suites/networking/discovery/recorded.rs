@@ -131,11 +131,11 @@ fn reads_and_dns_questions_get_consuls_answers() {
     request("PUT", api_port(&agent), "/v1/var/app", r#"{"Items": {"greeting": "hello", "empty": ""}}"#);
     agent.run(&["var", "put", "app/conf", "json={\"a\":1}"]).ok();
     let id = get(port, "/v1/catalog/service/WEB").body[0]["ServiceID"].as_str().unwrap().to_owned();
-    // `/` leads to Consul's web interface.
+    // `/` leads to Consul's web interface, and its free edition has no namespaces.
     for step in ["agent", "catalog", "health", "kv", "queries"]
         .into_iter()
         .flat_map(steps)
-        .filter(|step| step["path"] != "/")
+        .filter(|step| step["path"] != "/" && step["step"] != "namespace in the free edition")
     {
         compare(port, &step, &id, index);
     }
