@@ -134,6 +134,21 @@ impl Config {
         }
     }
 
+    pub(super) fn warnings_about_callers(&self) -> Vec<String> {
+        let has_plain_rpc = self.server.enabled && (!self.tls.rpc || self.tls.rpc_upgrade_mode);
+        let trusts_all = self.trusted_networks.iter().any(|range| range.0.prefix_len() == 0);
+        let is_open = trusts_all && (!self.acl.enabled || has_plain_rpc);
+        let open = is_open.then_some(
+            "trusted_networks has every address, so each caller that reaches this agent controls the cluster; turn on TLS and \
+             ACLs. To open only the tasks' ports, set client.guard_private_ports = false instead",
+        );
+        // This is no error, because the files may be meant for another machine.
+        open.map(str::to_owned)
+            .into_iter()
+            .chain(self.callers().err().map(|unknown| unknown.to_string()))
+            .collect()
+    }
+
     pub fn trusted_ranges(&self) -> Vec<IpNet> {
         self.trusted_networks.iter().map(|network| network.0).collect()
     }
@@ -297,5 +312,25 @@ mod tests {
         assert!(wrong.to_string().contains("trusted_networks"), "{wrong}");
         let config = crate::parse(r#"trusted_users = ["no-such-user"]"#, "agent.hcl".as_ref()).unwrap();
         assert!(config.callers().unwrap_err().to_string().starts_with("trusted_users"));
+        assert_eq!(config.warnings_about_callers().len(), 1);
+        let config = crate::parse(
+            "data_dir = \"/d\"\nserver { enabled = true }\ntrusted_hosts = [\"https://a.example:8443\"]",
+            "agent.hcl".as_ref(),
+        )
+        .unwrap();
+        assert!(config.validate().unwrap_err().to_string().contains("trusted_hosts"));
+    }
+
+    #[test]
+    fn to_trust_every_address_gets_a_warning_on_any_agent_that_it_opens() {
+        for (agent, warnings) in [
+            ("client { enabled = true }", 1),
+            ("client { enabled = true }\nacl { enabled = true }", 0),
+            ("server { enabled = true }\nacl { enabled = true }", 1),
+        ] {
+            let text = format!("trusted_networks = [\"0.0.0.0/0\"]\n{agent}");
+            let config = crate::parse(&text, "agent.hcl".as_ref()).unwrap();
+            assert_eq!(config.warnings_about_callers().len(), warnings, "{agent}");
+        }
     }
 }

@@ -139,10 +139,14 @@ impl Config {
                 "set client.bind_wildcard_default_host_network = true",
             ),
             (
-                (has_interface || self.tls.managed) && client.guard_private_ports,
-                "A task's port on a private address refuses callers with a public one",
-                "trusted_networks",
-                LIST_RANGES,
+                has_interface || self.tls.managed,
+                if client.bind_wildcard_default_host_network == Some(true) && has_interface {
+                    "A task's port on a private address refuses callers with a public one, unless a bridge holds it"
+                } else {
+                    "A task's port on a private address refuses callers with a public one"
+                },
+                "client.guard_private_ports",
+                "give the job's port host_network = \"public\" and the node such a block, or set client.guard_private_ports = false",
             ),
             (
                 true,
@@ -216,6 +220,11 @@ mod tests {
                 &format!("{SERVER}acl {{ enabled = true }}\n"),
                 "snapshot-save",
                 "acl { explicit_snapshot_save = true }",
+            ),
+            (
+                &format!("{NODE}client {{ network_interface = \"eth1\" }}\n"),
+                "host_network = \"public\"",
+                "client { guard_private_ports = false }",
             ),
             (NODE, "public_job_metrics", "telemetry { public_job_metrics = true }"),
             (NODE, "env.allowlist", "client { options { \"env.allowlist\" = \"A\" } }"),

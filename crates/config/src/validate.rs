@@ -97,13 +97,7 @@ impl Config {
                 look_ups.flat_map(|look_up| look_up.warnings).map(|warning| format!("{key}: {warning}")),
             );
         }
-        let is_guarded = self.acl.enabled && self.tls.rpc && !self.tls.rpc_upgrade_mode;
-        if self.server.enabled
-            && !is_guarded
-            && self.trusted_networks.iter().any(|range| range.0.prefix_len() == 0)
-        {
-            warnings.push("trusted_networks has every address, so each caller that reaches this server controls the cluster; turn on TLS and ACLs".to_owned());
-        }
+        warnings.extend(self.warnings_about_callers());
         warnings.extend(super::unknown_names::warnings(self));
         warnings
     }
@@ -122,6 +116,12 @@ impl Config {
         }
         if runtime::trace::parse_level(&self.log_level).is_none() {
             range("log_level", "must be one of TRACE, DEBUG, INFO, WARN, ERROR, OFF");
+        }
+        if self.trusted_hosts.iter().any(|host| host.is_empty() || host.contains([':', '/', ' '])) {
+            range(
+                "trusted_hosts",
+                "must have only names such as \"drover.example.com\", without a scheme or a port",
+            );
         }
     }
 

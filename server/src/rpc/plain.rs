@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::{Callers, OpenPort, RefusedCaller};
+use config::{Callers, OpenPort};
 use futures::future::join_all;
 use model::NodeStatus;
 use transport::PlainGuard;
@@ -21,7 +21,7 @@ const LISTED_MAX: usize = 10;
 #[derive(Debug, thiserror::Error)]
 pub struct RefusedPeers {
     peers: Vec<String>,
-    first: RefusedCaller,
+    port: OpenPort,
 }
 
 impl fmt::Display for RefusedPeers {
@@ -31,7 +31,7 @@ impl fmt::Display for RefusedPeers {
         if !others.is_empty() {
             write!(f, " and {} more", others.len())?;
         }
-        write!(f, ". {}", self.first)
+        write!(f, ". {}. Turn TLS on, or add their ranges to trusted_networks.", self.port.serves())
     }
 }
 
@@ -66,13 +66,13 @@ pub async fn check_peers(
     peers: Vec<(String, String)>,
 ) -> Result<(), RefusedPeers> {
     let found = join_all(peers.iter().map(|(_, address)| addresses_of(address))).await;
-    let refusals = peers.iter().zip(found).filter_map(|((peer, address), found)| {
+    let refused = peers.iter().zip(found).filter_map(|((peer, address), found)| {
         // A peer with several addresses may call from any of them, so one that is served is enough.
         let verdict = found.into_iter().map(|ip| callers.admit_address(port, ip)).reduce(Result::or)?;
-        Some((format!("{peer} at {address}"), verdict.err()?))
+        verdict.is_err().then(|| format!("{peer} at {address}"))
     });
-    let (peers, refusals): (Vec<_>, Vec<_>) = refusals.unzip();
-    refusals.into_iter().next().map_or(Ok(()), |first| Err(RefusedPeers { peers, first }))
+    let peers = Vec::from_iter(refused);
+    if peers.is_empty() { Ok(()) } else { Err(RefusedPeers { peers, port }) }
 }
 
 async fn addresses_of(address: &str) -> Vec<IpAddr> {

@@ -53,7 +53,12 @@ async fn check(cluster: &Cluster) -> Result<Verdict, Error> {
         verdict.count("node");
         node["HTTPAddr"] = node["Address"].clone();
     }
-    peers::check(&own["config"], &cluster.get("/v1/agent/members", &[]).await?, &nodes, &mut verdict).await;
+    // Servers of this release have started only because they serve their peers, and do not show trusted_networks.
+    let level = string(&own["stats"]["feature_levels"]["cluster"]);
+    if level != model::FeatureLevel::KNOWN.to_string() {
+        peers::check(&own["config"], &cluster.get("/v1/agent/members", &[]).await?, &nodes, &mut verdict)
+            .await;
+    }
     jobs(cluster, has_acls, &mut verdict).await?;
     if has_acls {
         policies(cluster, &mut verdict).await?;
@@ -119,7 +124,8 @@ fn of_ports(job: &Value, private: &BTreeSet<String>) -> Option<Finding> {
     (!numbers.is_empty()).then(|| {
         Finding::differs(format!(
             "on a node from `cluster init` or with network_interface, callers with a public address no longer reach its private \
-             port {numbers}; if they must, give the port host_network = \"public\", or list them in the node's trusted_networks"
+             port {numbers}; if they must, give the port host_network = \"public\", which a node that is configured by hand \
+             needs as a block too, or set client.guard_private_ports = false"
         ))
     })
 }

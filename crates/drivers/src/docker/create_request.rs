@@ -88,7 +88,9 @@ fn host_config(
     let reader = &options.reader;
     let privileged = reader.flag("privileged")?;
     if privileged && !settings.allow_privileged {
-        return refused("Docker privileged mode is disabled on this Nomad agent");
+        return refused(
+            "Docker privileged mode is disabled on this Nomad agent, which lacks allow_privileged",
+        );
     }
     admit_namespaces(task, reader, settings)?;
     let runtime = reader.text("runtime")?;
