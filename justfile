@@ -15,13 +15,13 @@ ci:
 soak *arguments:
     bash .ci/soak {{arguments}}
 
-# The example shop in chores and accidents; docs/internals/game-day.md has the options.
+# The example shop in chores and accidents; contributing/game-day.md has the options.
 game-day *arguments:
     #!/usr/bin/env bash
     . .ci/tools && packages && can_play_game_day && drover=$(deploy/quick-build) &&
         python3 -B tests/game-day/run.py "$drover" {{arguments}}
 
-# The same requests and command lines for Nomad and for Drover; docs/internals/comparing.md has the options.
+# The same requests and command lines for Nomad and for Drover; contributing/comparing.md has the options.
 compare *arguments:
     deploy/quick-build
     python3 tests/compare/compare.py {{arguments}}
@@ -40,7 +40,7 @@ compare-writes *arguments:
 package *arguments:
     deploy/package {{arguments}}
 
-# All files of a release, in target/releases; docs/internals/releases.md has the steps.
+# All files of a release, in target/releases; contributing/releases.md has the steps.
 release *arguments:
     deploy/release {{arguments}}
 
@@ -62,7 +62,7 @@ bench *arguments:
     cargo build --release --locked --package drover --package bench --bin bench
     target/release/bench suite --bin target/dist/drover {{arguments}}
 
-# The instructions of a registration, a read and an allocation; docs/internals/costs.md says how to record a change.
+# The instructions of a registration, a read and an allocation; contributing/costs.md says how to record a change.
 instructions:
     cargo build --release --locked --package drover --package instructions --bin instructions
     target/release/instructions target/instructions

@@ -1,4 +1,4 @@
-# Publishes the release of a tag. docs/internals/releases.md has the steps before it.
+# Publishes the release of a tag. contributing/releases.md has the steps before it.
 name: release
 
 on:

@@ -25,7 +25,7 @@ pub(crate) struct Plan {
     dir: PathBuf,
 }
 
-/// Prints the rows of the table in `docs/internals/costs.md`.
+/// Prints the rows of the table in `contributing/costs.md`.
 pub(crate) async fn run(plan: &Plan) -> anyhow::Result<()> {
     let counted = Counted::start(&plan.bin, &plan.dir, SERVERS, 2).await?;
     let (cluster, leader) = (&counted.cluster, counted.cluster.leader().await?);

@@ -1,6 +1,6 @@
 """Runs one generated check against a new agent that has ACLs, a node, and a CSI plugin named `team`.
 
-`tests/suites/api/generated.rs` starts the agent. `docs/internals/testing.md` says how to choose seed and size.
+`tests/suites/api/generated.rs` starts the agent. `contributing/testing.md` says how to choose seed and size.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Plays one step, or two at once, and judges both sites by the five rules of docs/internals/game-day.md."""
+"""Plays one step, or two at once, and judges both sites by the five rules of contributing/game-day.md."""
 
 import json
 import threading

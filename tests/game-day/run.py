@@ -1,4 +1,4 @@
-"""Puts two example sites through chores and accidents, and judges them from outside. See docs/internals/game-day.md."""
+"""Puts two example sites through chores and accidents, and judges them from outside. See contributing/game-day.md."""
 
 import argparse
 import itertools

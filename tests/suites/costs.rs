@@ -1,4 +1,4 @@
-//! A server allocates no more for its usual work than `costs.txt` says. See `docs/internals/costs.md`.
+//! A server allocates no more for its usual work than `costs.txt` says. See `contributing/costs.md`.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

@@ -1,4 +1,4 @@
-//! The suites, as one program so that they are linked once. `docs/internals/testing.md` says what each checks.
+//! The suites, as one program so that they are linked once. `contributing/testing.md` says what each checks.
 
 mod agent;
 mod api;

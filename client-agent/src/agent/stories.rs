@@ -1,5 +1,5 @@
 //! Stories for a node: the real runners of allocations and tasks, over a paused clock, a modelled driver and a modelled
-//! disk for the store. See `docs/internals/testing.md`.
+//! disk for the store. See `contributing/testing.md`.
 //!
 //! `DROVER_NODE_STORIES=FIRST,COUNT` chooses the seeds. A seed fixes the group and the steps, but not the order in which
 //! the runtime takes tasks that are ready together, so a breach prints its whole history.

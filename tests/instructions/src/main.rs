@@ -1,4 +1,4 @@
-//! Counts the instructions of a leader's usual work, and compares them with a record. See `docs/internals/costs.md`.
+//! Counts the instructions of a leader's usual work, and compares them with a record. See `contributing/costs.md`.
 
 mod agents;
 mod meter;

@@ -8,7 +8,7 @@ use super::files::root;
 /// Each crate that cargo would compile, with its features.
 type Build = BTreeMap<String, BTreeSet<String>>;
 
-/// The features that make the quick build one for tests. `docs/internals/build.md` names them.
+/// The features that make the quick build one for tests. `contributing/build.md` names them.
 const FOR_TESTS: [&str; 4] = ["planted", "simulation", "test-util", "testing"];
 
 /// Features that only the tests' libraries turn on, and that change nothing which the binary calls.

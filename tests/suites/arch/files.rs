@@ -48,7 +48,7 @@ fn no_page_bypasses_escaping() {
     }
 }
 
-/// Each use of the stable sort is compiled by itself; see `docs/internals/build.md`.
+/// Each use of the stable sort is compiled by itself; see `contributing/build.md`.
 #[test]
 fn the_program_has_one_stable_sort() {
     let sorts = regex::Regex::new(r"\.sort(_by|_by_key|_by_cached_key)\(").unwrap();

@@ -40,7 +40,7 @@ fn no_test_lies_in_a_target_whose_tests_are_off() {
     assert!(files.is_empty(), "move these tests to their crate's `tests` folder: {files:#?}");
 }
 
-/// Each program is linked by itself, and has its own copies of generic code; see `docs/internals/build.md`.
+/// Each program is linked by itself, and has its own copies of generic code; see `contributing/build.md`.
 #[test]
 fn a_crate_has_one_program_of_integration_tests_at_most() {
     for package in metadata().workspace_packages() {

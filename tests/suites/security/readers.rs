@@ -1,6 +1,6 @@
 //! Who reads what. One team's objects get a marker in every field, callers with single rights try every route, and a
 //! marker may come back only where the table in `docs/reference/access-control.md` allows it.
-//! See `docs/internals/testing.md`.
+//! See `contributing/testing.md`.
 
 mod callers;
 mod cases;
