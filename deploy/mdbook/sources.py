@@ -1,6 +1,7 @@
 """Copies the manual into the directory that it is given, in the form that mdBook reads.
 
-What the pages link to outside the manual becomes a page too, because the book is read without the repository.
+What the pages link to outside the manual becomes a page too, because the book is read without the repository. Only
+the pages for contributors stay out.
 """
 
 import os
@@ -14,6 +15,7 @@ from contents import INDEX, MANUAL, ROOT, parts
 # Code and comments come first, so that nothing in them counts as a link or a tag.
 PIECES = re.compile(
     r"^ *(?P<fence>`{3,})[^`\n]*\n.*?^ *(?P=fence)$|(?P<ticks>`+)[^\n]+?(?P=ticks)|<!--.*?-->|\\."
+    r"|\[(?P<label>[^]\n]+)\]\([./]*(?P<contributing>CONTRIBUTING\.md|contributing/[^)#]+)[^)]*\)"
     r'|(?P<opening>\]\(|\bsrc=")(?![a-z]+:)(?P<path>[^)"#\s]+)'
     r"|(?P<bracket><)(?!a id=|/a>|img |br>|https?:)",
     re.MULTILINE | re.DOTALL,
@@ -50,6 +52,8 @@ def adapted(page: Path) -> tuple[str, list[Path]]:
         if piece["bracket"]:
             # A browser would take a placeholder such as <name> for a tag, and hide it.
             return "&lt;"
+        if piece["contributing"]:
+            return f"{piece['label']} (`{piece['contributing']}` in the repository)"
         if not piece["path"]:
             return piece[0]
         goal = (page.parent / piece["path"]).resolve()

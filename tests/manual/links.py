@@ -13,6 +13,7 @@ from urllib.parse import unquote
 
 ROOT = Path(__file__).resolve().parents[2]
 MANUAL = ROOT / "docs"
+CONTRIBUTING = ROOT / "contributing"
 # The comments of this crate become a page of the reference, so their links start there.
 COMMENTS_OF_A_PAGE = ROOT / "crates/config/src"
 NOT_SOURCES = {".git", "target", "node_modules", "__pycache__", ".ruff_cache"}
@@ -21,7 +22,7 @@ FENCED = re.compile(r"^ *(`{3,})[^`\n]*\n.*?^ *\1$", re.MULTILINE | re.DOTALL)
 CODE_SPAN = re.compile(r"(`+)[^\n]+?\1")
 LINK = re.compile(r'\]\(([^)\s]+)(?: "[^"]*")?\)|\b(?:src|href)="([^"]+)"|^\[[^\]^]+\]: +(\S+)', re.MULTILINE)
 # A path that goes on from a host or another folder, as in a URL, is not one of this manual.
-CITATION = re.compile(r"(?:(?<![\w/-])|(?<=\./)|(?<=doc/drover/))docs/(?:[\w/.#-]|\{[\w,-]+\})*")
+CITATION = re.compile(r"(?:(?<![\w/-])|(?<=\./)|(?<=doc/drover/))(?:docs|contributing)/(?:[\w/.#-]|\{[\w,-]+\})*")
 
 
 def blank(pattern: re.Pattern, text: str) -> str:
@@ -93,13 +94,13 @@ def references(file: Path) -> Iterator[tuple[int, Path, str]]:
     """What a file refers to: the line, the folder from which the path starts, and the path with its anchor."""
     text = file.read_text(errors="replace")
     if file.suffix == ".md":
-        if file.parent != ROOT and MANUAL not in file.parents:
+        if file.parent not in (ROOT, CONTRIBUTING) and MANUAL not in file.parents:
             return
         yield from ((line, file.parent, target) for line, target in links(text))
         text = blank(LINK, text)
     elif COMMENTS_OF_A_PAGE in file.parents:
         yield from ((line, MANUAL / "reference", target) for line, target in links(text) if ".md" in target)
-    if "docs/" in text and "\0" not in text:
+    if ("docs/" in text or "contributing/" in text) and "\0" not in text:
         yield from ((line, ROOT, target) for line, target in citations(text))
 
 
