@@ -2,6 +2,8 @@
 # words, and the directory for the package.
 # shellcheck disable=SC2034
 tree=$1 version=$2 architecture=$3 out=$4
+# Package managers sort 1.0.0~rc.1 before 1.0.0, and 1.0.0-rc.1 after it.
+sortable_version=${version//-/\~}
 maintainer='The Drover authors'
 # The packages' own changelogs have one entry, which points to the real one.
 change='The changes are in /usr/share/doc/drover/CHANGELOG.md.'
