@@ -11,7 +11,7 @@ test *arguments:
 ci:
     bash .ci/run
 
-# The long checks that have not passed on these sources; `just soak 20` works on them for 20 minutes.
+# The searches that have not passed on this commit; `just soak 20` works for 20 minutes, and `just soak gate` runs the gate.
 soak *arguments:
     bash .ci/soak {{arguments}}
 

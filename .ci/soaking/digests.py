@@ -1,12 +1,8 @@
-"""Computes digests of the checkout's files, committed or not.
-
-As a program, it prints that of the product's sources, or with `--tests` the patterns of the tests among those sources.
-"""
+"""Names the checkout's sources, committed or not. As a program, it prints a digest of the product's sources."""
 
 import hashlib
 import os
 import subprocess
-import sys
 from collections.abc import Callable, Iterable
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -16,18 +12,21 @@ PRODUCT = ("Cargo.*", "rust-toolchain.toml", ".cargo", "agent", "cli", "client-a
 TESTS_OF_THE_PRODUCT = ("*/tests", "*/tests.rs", "client-agent/src/agent/stories*")
 
 
-class Sources:
-    """The files of the checkout in the working directory as they are now, without those that git ignores."""
+def git(*words: str) -> str:
+    return os.fsdecode(subprocess.run(["git", *words], stdout=subprocess.PIPE, check=True).stdout)
 
-    def __init__(self) -> None:
-        listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-        paths = os.fsdecode(subprocess.run(listing, stdout=subprocess.PIPE, check=True).stdout).split("\0")
-        self._files = {path: state for path in sorted(paths) if (state := state_of(Path(path)))}
 
-    def digest(self, counts: Callable[[str], bool], extra: str = "") -> str:
-        """A digest of the files whose path `counts`, and of the text `extra`."""
-        lines = [f"{path} {state}" for path, state in self._files.items() if counts(path)]
-        return hashlib.sha256(os.fsencode("\n".join([extra, *lines]))).hexdigest()[:16]
+def current_commit() -> str:
+    """The checkout's commit. Changes that are not committed add a digest to it."""
+    commit = git("rev-parse", "HEAD").strip()
+    return f"{commit}+{digest(lambda _: True)}" if git("status", "--porcelain") else commit
+
+
+def digest(counts: Callable[[str], bool]) -> str:
+    """A digest of the files whose path `counts`, without those that git ignores."""
+    paths = sorted(git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0"))
+    lines = [f"{path} {state}" for path in paths if counts(path) and (state := state_of(Path(path)))]
+    return hashlib.sha256(os.fsencode("\n".join(lines))).hexdigest()[:16]
 
 
 def is_product(path: str) -> bool:
@@ -49,4 +48,4 @@ def state_of(path: Path) -> str | None:
 
 
 if __name__ == "__main__":
-    print(" ".join(TESTS_OF_THE_PRODUCT) if sys.argv[1:] == ["--tests"] else Sources().digest(is_product))
+    print(digest(is_product))

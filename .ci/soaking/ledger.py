@@ -5,8 +5,8 @@ import shutil
 from dataclasses import replace
 
 import records
-from catalog import Catalog, Step
-from digests import Sources
+from catalog import Step
+from digests import current_commit
 from records import Record, Result
 
 SEEDS = 2**30
@@ -14,25 +14,20 @@ SEEDS = 2**30
 ORDER: dict[Result | None, int] = {"interrupted": 0, "skipped": 2, "failed": 3}
 
 
-class NoPassToKeep(Exception):
-    """The last attempt at these stages was no pass, or there was none."""
-
-
 class Ledger:
-    """The results on the sources as they are when this is made. `seed` replaces the seeds that would be drawn."""
+    """The results on the commit that the checkout has when this is made. `seed` replaces the seeds that would be drawn."""
 
-    def __init__(self, catalog: Catalog, size: int, seed: int | None) -> None:
-        self._catalog = catalog
+    def __init__(self, size: int, seed: int | None) -> None:
         self._size = size
         self._seed = seed
-        self._sources = Sources()
+        self._commit = current_commit()
 
     def current(self, stage: Step) -> Record | None:
-        """The stage's record, if it is about these sources and at least this size."""
+        """The stage's record, if it is about this commit and at least this size."""
         record = records.load(stage.name)
         if record is None or record.size < self._size or self._seed not in (None, record.seed):
             return None
-        return record if record.inputs == self._catalog.inputs_of(stage, self._sources) else None
+        return record if record.commit == self._commit else None
 
     def result(self, stage: Step) -> Result | None:
         record = self.current(stage)
@@ -43,27 +38,6 @@ class Ledger:
         unpassed = [stage for stage in stages if self.result(stage) != "passed"]
         return sorted(unpassed, key=lambda stage: ORDER.get(self.result(stage), 1))
 
-    def adopt(self, passes: dict[str, Record]) -> None:
-        """Takes over another checkout's passes on these sources, unless this one has its own result on them."""
-        for stage in self._catalog.stages():
-            own, other = records.load(stage.name), passes.get(stage.name)
-            inputs = self._catalog.inputs_of(stage, self._sources) if other else None
-            if other and other.inputs == inputs and (own is None or own.inputs != inputs):
-                records.save(stage.name, other)
-
-    def keep(self, stages: list[Step], passes: dict[str, Record]) -> None:
-        """Lets passes on earlier sources count for these. `passes` are those of the receipt.
-
-        It keeps none if the last attempt at one of the stages was no pass, because that could hide a failure.
-        """
-        earlier = {stage: records.load(stage.name) or passes.get(stage.name) for stage in stages}
-        passed = {stage: record for stage, record in earlier.items() if record and record.result == "passed"}
-        if unpassed := [stage.name for stage in stages if stage not in passed]:
-            raise NoPassToKeep(" ".join(unpassed))
-        for stage, record in passed.items():
-            inputs, ran_on = self._catalog.inputs_of(stage, self._sources), record.kept_from or record.inputs
-            records.save(stage.name, replace(record, inputs=inputs, kept_from="" if ran_on == inputs else ran_on))
-
     def forget_passes(self, stages: list[Step]) -> None:
         for stage in stages:
             if self.result(stage) == "passed":
@@ -71,18 +45,17 @@ class Ledger:
 
     def begin(self, stage: Step) -> Record:
         last = records.load(stage.name)
-        inputs = self._catalog.inputs_of(stage, self._sources)
         seed = random.randrange(SEEDS)
         # A stage keeps its seed until it passes. With a new one, a failure could go away without a fix.
         if last and last.result != "passed":
             seed = last.seed
         record = Record(
-            inputs=inputs,
+            commit=self._commit,
             seed=seed if self._seed is None else self._seed,
             size=self._size,
             result="interrupted",
             seconds=last.seconds if last else 0,
-            failures=last.failures if last and last.inputs == inputs else 0,
+            failures=last.failures if last and last.commit == self._commit else 0,
         )
         records.save(stage.name, record)
         return record
@@ -93,7 +66,7 @@ class Ledger:
             record = replace(begun, result="failed", seconds=seconds, failures=begun.failures + 1)
         elif lacks:
             record = replace(begun, result="skipped", seconds=seconds, lacks=lacks)
-        elif self._catalog.inputs_of(stage, Sources()) != begun.inputs:
+        elif current_commit() != begun.commit:
             record = replace(begun, result="outdated", seconds=seconds)
         else:
             record = replace(begun, result="passed", seconds=seconds)

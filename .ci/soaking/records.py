@@ -7,25 +7,22 @@ from typing import Literal
 
 FOLDER = Path("target/soak")
 
-# "interrupted" is written when a stage begins. "outdated" means that its sources changed while it ran.
+# "interrupted" is written when a stage begins. "outdated" means that the checkout changed while it ran.
 Result = Literal["passed", "failed", "skipped", "interrupted", "outdated"]
 
 
 @dataclass(frozen=True)
 class Record:
-    # The digest of the stage's sources.
-    inputs: str
+    commit: str
     seed: int
     size: int
     result: Result
     # How long the last attempt that ended by itself took.
     seconds: int
-    # How often it has failed on these inputs.
+    # How often it has failed on this commit.
     failures: int
     # For a skipped stage, what the machine lacks.
     lacks: str = ""
-    # For a pass that was kept over a late fix, the digest of the sources on which the stage has run.
-    kept_from: str = ""
 
 
 def load(stage: str) -> Record | None:

@@ -21,6 +21,24 @@ jobs:
           persist-credentials: false
       - run: deploy/release --check
 
+  gate:
+    needs: ready
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+          # The upgrades build the previous release.
+          fetch-depth: 0
+      - run: .ci/on-github .ci/soak-tools
+      - run: .ci/on-github .ci/soak gate
+      - if: failure()
+        uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: logs-of-gate
+          path: target/soak/*.log
+
   macos:
     needs: ready
     strategy:
@@ -50,6 +68,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with:
+          pattern: macos-*
           path: target/macs
       - run: .ci/on-github .ci/release-tools
       - name: Write the release
@@ -64,15 +83,50 @@ jobs:
             options+=(--key "$RUNNER_TEMP/key.pem")
           fi
           unset SIGNING_KEY
-          .ci/on-github deploy/release "${options[@]}"
+          .ci/on-github deploy/release --only-files "${options[@]}"
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: release
           path: target/releases/v*/*
 
+  # These two jobs try the files that are about to be published. A stage that skips fails.
+  try-files:
+    needs: files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: release
+          path: target/releases
+      - run: .ci/on-github .ci/soak-tools
+      - run: .ci/on-github env "DROVER_PACKAGES=$PWD/target/releases/$DROVER_TAG" .ci/soak publish
+      - if: failure()
+        uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with:
+          name: logs-of-files
+          path: target/soak/*.log
+
+  try-files-on-arm:
+    needs: files
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: release
+          path: target/releases
+      - run: sudo tests/release/files "target/releases/$DROVER_TAG"
+
   # Only this job may write, and it runs no code of the repository.
   publish:
-    needs: files
+    needs: [gate, try-files, try-files-on-arm]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
@@ -85,6 +139,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
+          (cd "$DROVER_TAG" && sha256sum --quiet --strict --check SHA256SUMS)
           changelog=$GITHUB_SERVER_URL/$GH_REPO/blob/$DROVER_TAG/CHANGELOG.md
           if [[ $DROVER_TAG == *-* ]]; then is_early=true; else is_early=false; fi
           gh release create "$DROVER_TAG" --verify-tag --prerelease="$is_early" \

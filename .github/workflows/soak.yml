@@ -1,4 +1,4 @@
-# The long checks with new seeds, and those that need the internet.
+# The searches with new seeds, and the checks of what changes outside the repository.
 name: soak
 
 on:
@@ -10,17 +10,18 @@ permissions:
   contents: read
 
 jobs:
-  soak:
+  searches:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          # The upgrades build the previous release.
+          # Some stages build the previous release.
           fetch-depth: 0
+      - run: .ci/on-github .ci/soak-tools
       # The status 3 says that stages were skipped or did not fit into the time. The output names them.
-      - run: .ci/on-github .ci/soak 300 || test $? = 3
+      - run: .ci/on-github .ci/soak 300 search || test $? = 3
       - if: failure()
         uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
@@ -38,6 +39,15 @@ jobs:
       - run: .ci/on-github .ci/soak advisories
       - if: failure()
         run: cat target/soak/advisories.log
+
+  newest-images:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: python3 -B .ci/newest-images.py
 
   official-images:
     runs-on: ubuntu-24.04

@@ -1,4 +1,4 @@
-"""Checks that the soak keeps its results, and that it builds the optimized binary only when the product changes."""
+"""Checks the soak's records, when it builds the optimized binary, and the weekly comparison of the default images."""
 
 import shutil
 import signal
@@ -48,54 +48,22 @@ class Soak(unittest.TestCase):
         self.assertIn("3 of 3 stages have passed", self.expect(0, ALL))
         self.expect(0, [])
         self.expect(0, ["second"], "--again", "second")
-        self.expect(0, ["last"], "--release")
         self.expect(0, ALL, "--size", "61")
         self.expect(0, [])
 
     def test_a_lane_takes_named_stages_in_their_order_and_each_once(self) -> None:
         self.expect(0, ["second", "first"], "second", "first", "second")
 
-    def test_the_receipt_covers_only_the_sources_on_which_every_stage_has_passed(self) -> None:
-        def check() -> tuple[int, str]:
-            done = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
-            return done.returncode, done.stdout.strip()
+    def test_a_role_stands_for_its_stages_and_a_pass_changes_no_file(self) -> None:
+        self.expect(0, ["of_gate"], "gate")
+        self.expect(0, ["of_files", *ALL], "publish", "search", "gate", "first")
+        self.assertEqual(self.checkout.run("git", "status", "--porcelain").stdout, "")
+        self.assertIn("no role or stage release", self.checkout.soak("release").stderr)
 
-        self.expect(0, [*ALL, "last"], "--release", "--size", "1")
-        self.assertEqual(check(), (1, "there is no .ci/soak-receipt"))
-        self.expect(0, ALL, "--release", *ALL)
-        self.assertEqual(check(), (1, "these stages have not passed on these sources: last"))
-        self.expect(0, ["last"], "--release")
-        self.assertEqual(check(), (0, ""))
-        self.checkout.write("docs/README.md", "a change")
-        self.assertEqual(check(), (1, "these stages have not passed on these sources: second"))
-
-    def test_a_checkout_without_records_goes_on_from_the_receipt(self) -> None:
-        self.expect(0, ALL, "--release", *ALL)
+    def test_a_checkout_without_records_runs_every_stage(self) -> None:
+        self.expect(0, ALL)
         shutil.rmtree(self.checkout.root / "target/soak")
-        self.checkout.write("docs/README.md", "a change")
-        self.expect(0, ["second", "last"], "--release")
-        self.expect(0, ["first"], "--again", "first")
-
-    def test_a_pass_that_is_kept_over_a_fix_counts_and_is_named_everywhere(self) -> None:
-        self.expect(0, [*ALL, "last"], "--release")
-        for fix in ("a fix", "a second fix"):
-            self.checkout.write("crates/model/src/lib.rs", fix)
-            shutil.rmtree(self.checkout.root / "target/soak")
-            self.expect(0, [], "--keep", "first", "last")
-            shutil.rmtree(self.checkout.root / "target/soak")
-            self.assertIn("kept from earlier sources: first last\n", self.expect(0, ["second", "third"], "--release"))
-        check = self.checkout.run("python3", "-B", ".ci/soaking/receipt.py")
-        self.assertEqual((check.returncode, check.stderr), (0, "kept from earlier sources: first last\n"))
-        self.assertNotIn("kept", self.expect(0, ["first"], "--again", "first"))
-
-    def test_only_a_pass_can_be_kept(self) -> None:
-        self.expect(0, ["first", "second"], "--release", "first", "second")
-        self.checkout.write("target/fail-first")
-        self.expect(FAILED, ["first"], "--again", "first")
-        self.checkout.write("crates/model/src/lib.rs", "a fix")
-        self.assertIn("no pass to keep: first third\n", self.checkout.soak("--keep", *ALL).stderr)
-        self.assertIn("0 of 3 stages", self.expect(UNFINISHED, [], "--status"))
-        self.assertIn("--keep needs the stages", self.checkout.soak("--keep").stderr)
+        self.expect(0, ALL)
 
     def test_an_interrupted_soak_goes_on_with_the_same_seed(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
@@ -141,29 +109,21 @@ class Soak(unittest.TestCase):
         failure = self.checkout.write("target/fail-first")
         self.assertEqual(self.checkout.soak().returncode, FAILED)
         seed = self.checkout.take_seeds()["first"]
-        self.checkout.write("docs/README.md")
-        self.expect(FAILED, ["second", "first"])
+        self.expect(FAILED, ["second", "third", "first"], "--again")
         failure.unlink()
         self.assertIn(f"passed, but FAILED before: first with seed {seed}", self.expect(0, ["first"]))
 
-    def test_a_change_repeats_the_stages_that_depend_on_it(self) -> None:
+    def test_a_pass_counts_only_for_its_commit_and_its_uncommitted_changes(self) -> None:
         self.expect(0, ALL)
-        for path, stages in [
-            ("docs/README.md", ["second"]),
-            ("tests/first/run.py", ["first"]),
-            ("bench/src/main.rs", []),
-            ("tests/unclaimed/run.py", ALL),
-            ("crates/model/src/lib.rs", ALL),
-            ("crates/ui/assets/help.md", ALL),
-        ]:
-            with self.subTest(path):
-                self.checkout.write(path, "changed")
-                self.expect(0, stages)
-        script = self.checkout.root / ".ci/soak-stages"
-        script.write_text(script.read_text().replace("follow_orders third;", "follow_orders third; true;"))
-        self.expect(0, ["third"])
+        for text in ("a change", "another change"):
+            self.checkout.write("README.md", text)
+            self.expect(0, ALL)
+            self.expect(0, [])
+        for _ in range(2):
+            self.checkout.commit()
+            self.expect(0, ALL)
 
-    def test_a_pass_does_not_count_if_the_sources_changed_under_it(self) -> None:
+    def test_a_pass_does_not_count_if_the_checkout_changed_under_it(self) -> None:
         hold = self.checkout.write("target/hold-first")
         with self.checkout.start_soak("first") as soak:
             self.checkout.await_start("first")
@@ -176,7 +136,7 @@ class Soak(unittest.TestCase):
 
     def test_a_damaged_record_means_that_the_stage_is_left(self) -> None:
         self.expect(0, ALL)
-        self.checkout.write("target/soak/first.json", '{"inputs": ')
+        self.checkout.write("target/soak/first.json", '{"commit": ')
         self.expect(0, ["first"])
 
     def test_only_a_change_of_the_product_needs_a_new_optimized_build(self) -> None:
@@ -192,17 +152,48 @@ class Soak(unittest.TestCase):
         self.assertEqual(optimized(), ("a fix", ["cargo"]))
 
 
+class NewestImages(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.checkout = Checkout(Path(folder.name))
+        # The checkout stands for both makers.
+        for maker in ("traefik", "prometheus"):
+            mock = f"url.{folder.name}.insteadOf"
+            self.checkout.run("git", "config", "--add", mock, f"https://github.com/{maker}/{maker}").check_returncode()
+
+    def check(self, images: str, *new_tags: str) -> tuple[int, str]:
+        for tag in new_tags:
+            self.checkout.run("git", "tag", "--no-sign", tag).check_returncode()
+        self.checkout.write("crates/api/src/default_images.rs", " ".join(f'"{image}"' for image in images.split()))
+        done = self.checkout.run("python3", "-B", ".ci/newest-images.py")
+        return done.returncode, done.stdout
+
+    def test_only_a_release_of_the_pinned_line_needs_a_change(self) -> None:
+        images = "traefik:v3.7.9 prom/prometheus:v5.1.0 postgres:17"
+        self.assertEqual(self.check(images, "v3.7.9", "v3.8.0-rc.1", "v4.0.0", "v5.1.0", "v5.2.0")[0], 0)
+        status, printed = self.check(images, "v3.7.10", "v5.1.1")
+        self.assertEqual((status, printed.count("is older")), (1, 2))
+        self.assertIn("traefik 3.7.9 is older than 3.7.10", printed)
+
+    def test_a_pin_that_cannot_be_compared_fails(self) -> None:
+        status, printed = self.check("traefik:v3.7.9 redis:8.0.1-alpine")
+        self.assertEqual(status, 1)
+        for reason in ("prometheus is not pinned", "3.7.9 is no release", "redis is pinned"):
+            self.assertIn(reason, printed)
+
+
 class RealStages(unittest.TestCase):
-    def test_each_has_a_lane_and_names_builds_and_paths_that_exist(self) -> None:
+    def test_each_has_a_role_and_a_lane_and_names_builds_that_exist(self) -> None:
         listing = subprocess.run([ROOT / ".ci/soak-stages", "--list"], capture_output=True, text=True, check=True)
         rows = [line.split("\t") for line in listing.stdout.splitlines()]
-        builds = {name for kind, name, *_ in rows if kind == "build"}
-        self.assertGreater(len(rows), len(builds))
-        for _, name, lane, needs, reads, _ in rows:
+        builds = {name for name, role, *_ in rows if role == "build"}
+        self.assertEqual({role for _, role, *_ in rows}, {"build", "gate", "publish", "search"})
+        for name, role, lane, needs in rows:
             with self.subTest(name):
                 self.assertIn(lane, ("computing", "apart", "timed"))
                 self.assertLessEqual(set(needs.split()), builds)
-                self.assertEqual([path for path in reads.split() if "*" not in path and not (ROOT / path).exists()], [])
+                self.assertTrue(role == "publish" or "all_packages" not in needs.split())
 
     def test_an_interrupted_game_day_begins_no_further_step(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

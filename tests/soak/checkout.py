@@ -21,14 +21,16 @@ follow_orders() {
 }
 build slow_build
 slow_build() { follow_orders slow_build; }
-stage first timed '' tests/first
+stage first search timed ''
 first() { follow_orders first; }
-stage second timed '' docs
+stage second search timed ''
 second() { follow_orders second; }
-stage third timed slow_build ''
+stage third search timed slow_build
 third() { follow_orders third; }
-release_stage last timed slow_build ''
-last() { follow_orders last; }
+stage of_gate gate timed slow_build
+of_gate() { follow_orders of_gate; }
+stage of_files publish timed ''
+of_files() { follow_orders of_files; }
 run_or_list "$@"
 """
 CARGO = """#!/bin/sh
@@ -41,7 +43,7 @@ cp crates/model/src/lib.rs target/release/drover
 class Checkout:
     def __init__(self, root: Path) -> None:
         self.root = root
-        shutil.copytree(ROOT / ".ci", root / ".ci", ignore=shutil.ignore_patterns("soak-receipt"))
+        shutil.copytree(ROOT / ".ci", root / ".ci")
         self.write(".ci/soak-stages", STAGES)
         self.write(".gitignore", "/target\n")
         self.write("crates/model/src/lib.rs", "the product")
@@ -50,6 +52,12 @@ class Checkout:
         subprocess.run(["git", "init", "--quiet"], cwd=root, check=True)
         self._env = {key: value for key, value in os.environ.items() if not key.startswith(("DROVER_", "GIT_"))}
         self._env["PATH"] = f"{root}/target/mocks:{os.environ['PATH']}"
+        self.commit()
+
+    def commit(self) -> None:
+        author = ["-c", "user.name=test", "-c", "user.email=test@example.com"]
+        self.run("git", "add", "--all").check_returncode()
+        self.run("git", *author, "commit", "--allow-empty", "--no-gpg-sign", "-m", "test").check_returncode()
 
     def write(self, path: str, text: str = "") -> Path:
         file = self.root / path

@@ -1,8 +1,5 @@
-//! Every public image that Drover or its examples name. Each release reviews them against their makers' security
-//! advisories, and against those of the Go release that has built them.
-//!
-//! Last review: 2027-01-09. The newest releases then were Traefik 3.7.23 and, in its supported line, Prometheus 3.13.7.
-//! The pause image is missing here because each node builds it.
+//! Every public image that Drover or its examples name. A weekly job, `.ci/newest-images.py`, fails when the maker of a
+//! pinned one has a newer release. The pause image is missing here because each node builds it.
 
 use gotext::version::{Flavour, Version};
 
