@@ -62,10 +62,11 @@ def a_nodes_own_acl_block_opens_nothing_while_its_servers_have_none(site: Site) 
 
 
 def a_region_with_acls_forwards_no_visitor_to_a_region_without(site: Site) -> None:
-    west = site.by_hand('region = "west"\n' + SERVER)
-    east = site.by_hand('region = "east"\n' + SERVER + ACLS + trusting(west.private))
+    east, west = site.machine(), site.machine()
+    start(west, 'region = "west"\n' + SERVER + trusting(east.public))
+    start(east, 'region = "east"\n' + SERVER + ACLS + trusting(west.public))
     bootstrap(east)
-    east.drover("server", "join", f"{west.private}:4647")
+    eventually("the join", lambda: east.drover("server", "join", f"{west.public}:4647"))
     assert eventually("a response of the other region", lambda: east.get("/v1/namespaces?region=west"))
     assert is_refused(visit(east, "/v1/namespaces?region=west"), "networks")
     assert is_refused(visit(east, "/v1/namespace/a?region=west", "-d", '{"Name": "a"}'), "networks")

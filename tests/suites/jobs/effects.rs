@@ -54,7 +54,8 @@ async fn a_release_that_drops_something_in_use_needs_consent() {
     start(&site, "web", &web).await;
     assert!(!plan(&site, &web.changed()).await.contains("[drops-"));
 
-    let public = serves("web", 29_801, "a").replace("29801 }", "29801, host_network = \"public\" }");
+    let public = serves("web", 29_801, "a")
+        .replace("{ static = 29801 }", "{\nstatic = 29801\nhost_network = \"public\"\n}");
     let text = plan(&site, &service("web").with(public)).await;
     assert!(text.contains("port 29801 leaves the host network \"default\""), "{text}");
 
