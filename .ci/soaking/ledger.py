@@ -15,7 +15,7 @@ ORDER: dict[Result | None, int] = {"interrupted": 0, "skipped": 2, "failed": 3}
 
 
 class Ledger:
-    """The results on the commit that the checkout has when this is made. `seed` replaces the seeds that would be drawn."""
+    """The results on the checkout as it is when this is made. `seed` replaces the seeds that would be drawn."""
 
     def __init__(self, size: int, seed: int | None) -> None:
         self._size = size
