@@ -126,6 +126,9 @@ class Shop:
             load_ingress([host], self.scratch)
             load_postgres([host], self.scratch)
             load_clustered([host], self.scratch)
+        else:
+            # These stand for the variables of PostgreSQL's image.
+            (host.dir / "config/image.hcl").write_text('client { options { "env.allowlist" = "PGDATA,PGHOST" } }')
         return host
 
     def join(self, host: Host, role: str) -> None:
