@@ -118,9 +118,10 @@ POOL_FIELDS = {
     "NodeIdentityTTL": "2h",
     "SchedulerConfiguration": {"SchedulerAlgorithm": "spread"},
 }
+OF_DROVER = {"PreemptOthers": OWN}
 GROUPINGS = [
-    Route("PUT /v1/namespace", NAMESPACE, {"Name": NAME}, each(NAMESPACE_FIELDS)),
-    Route("PUT /v1/namespace/{namespace}", NAMESPACE, {"Name": NAME}, each(NAMESPACE_FIELDS)),
+    Route("PUT /v1/namespace", NAMESPACE, {"Name": NAME}, each(NAMESPACE_FIELDS), excused=OF_DROVER),
+    Route("PUT /v1/namespace/{namespace}", NAMESPACE, {"Name": NAME}, each(NAMESPACE_FIELDS), excused=OF_DROVER),
     Route("DELETE /v1/namespace/{namespace}", NAMESPACE),
     Route("PUT /v1/node/pools", POOL, {"Name": NAME}, each(POOL_FIELDS)),
     Route("PUT /v1/node/pool/{pool}", POOL, {"Name": NAME}, each(POOL_FIELDS)),
