@@ -24,6 +24,7 @@ mod own_volumes;
 mod pacing;
 mod process;
 mod random;
+mod recording;
 mod restore;
 mod scaling;
 mod script;
@@ -36,9 +37,12 @@ mod world;
 pub use check::{Breach, Excuse};
 pub use injected::find_injected;
 pub use invent::{Feature, invent};
+pub use recording::{Recording, ReplayError};
 pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;
 pub use transcript::{Transcript, transcript};
+
+use std::iter::Peekable;
 
 use model::FeatureLevel;
 use world::World;
@@ -53,15 +57,37 @@ const SECOND_NS: i64 = 1_000_000_000;
 /// # Panics
 /// A line is no step.
 pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
-    let mut lines =
-        story.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).peekable();
+    let mut lines = steps_of(story);
     if let Some(count) = lines.peek().and_then(|line| line.strip_prefix("regions ")) {
         return federation::tell(job::number(count).unsigned_abs() as usize, lines.skip(1), verbose);
     }
+    let level = first_level(&mut lines);
+    play(&mut World::new(verbose, level), lines)
+}
+
+/// The commands of a story of one region, up to its end or its first broken promise.
+fn logs_of(story: &str) -> Vec<recording::Log> {
+    let mut lines = steps_of(story);
+    if lines.peek().is_some_and(|line| line.starts_with("regions ")) {
+        return Vec::new();
+    }
+    let mut world = World::recorded(first_level(&mut lines));
+    // A release also stores the log that breaks a promise.
+    let _breach = play(&mut world, lines);
+    world.logs
+}
+
+fn steps_of(story: &str) -> Peekable<impl Iterator<Item = &str>> {
+    story.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).peekable()
+}
+
+fn first_level<'a>(lines: &mut Peekable<impl Iterator<Item = &'a str>>) -> FeatureLevel {
     let level =
         lines.next_if(|line| line.starts_with("level ")).map(|line| job::number(&line["level ".len()..]));
-    let mut world =
-        World::new(verbose, level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32)));
+    level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32))
+}
+
+fn play<'a>(world: &mut World, lines: impl Iterator<Item = &'a str>) -> Result<(), Breach> {
     for line in lines {
         world.step(line);
         world.checker.verdict()?;

@@ -1,6 +1,8 @@
 //! Tells the stories of many seeds, and prints a short story for each rule that was broken.
 
 use std::collections::BTreeMap;
+use std::error::Error;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,7 +10,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::injected_faults::Bug;
-use stories::{Breach, Excuse, Feature, find_injected, invent, shrink, tell};
+use stories::{Breach, Excuse, Feature, Recording, find_injected, invent, shrink, tell};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -39,10 +41,13 @@ struct Arguments {
     with: Vec<Feature>,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
-    file: Option<std::path::PathBuf>,
+    file: Option<PathBuf>,
     /// Tell the story of this seed, and print its course.
     #[arg(long, conflicts_with_all = ["file", "bugs", "first", "seeds"])]
     seed: Option<u64>,
+    /// Write the commands of the seeds' stories to this file, with digests of the rows that they give.
+    #[arg(long, conflicts_with_all = ["file", "bugs", "seed"])]
+    record: Option<PathBuf>,
 }
 
 fn main() -> ExitCode {
@@ -56,6 +61,9 @@ fn main() -> ExitCode {
             }
         },
         (None, Some(seed)) => tell_one(&invent(seed, &arguments.with)),
+        (None, None) if let Some(path) = &arguments.record => record(&arguments, path)
+            .inspect_err(|error| eprintln!("cannot record to {}: {error}", path.display()))
+            .is_ok(),
         (None, None) if arguments.bugs => find_planted(&arguments),
         (None, None) => tell_many(&arguments),
     };
@@ -64,6 +72,14 @@ fn main() -> ExitCode {
 
 fn tell_one(story: &str) -> bool {
     tell(story, true).inspect_err(|breach| println!("{breach}")).is_ok()
+}
+
+fn record(arguments: &Arguments, path: &Path) -> Result<(), Box<dyn Error>> {
+    let mut recordings = Vec::new();
+    for seed in arguments.first..arguments.first + arguments.seeds {
+        recordings.extend(Recording::of(&invent(seed, &arguments.with))?);
+    }
+    Ok(std::fs::write(path, Recording::encode_all(&recordings))?)
 }
 
 fn find_planted(arguments: &Arguments) -> bool {

@@ -7,7 +7,7 @@
 
 use model::takeover::{Found, Inventory};
 use state::command::restore::chain;
-use state::{Command, Envelope, Operation, RestoreStep, RestoredRow, State};
+use state::{Command, Envelope, Operation, RestoreStep, RestoredRow};
 
 use crate::world::World;
 
@@ -26,7 +26,7 @@ impl World {
             // The tenure goes on only because the modelled calls of plugins tell leaders apart by it.
             let (tenure, level) = (self.state.tenure(), self.state.feature_level());
             commands.extend([Command::BeginTenure { tenure }, Command::RaiseFeatureLevel { tenure, level }]);
-            self.state = State::new();
+            self.lose_servers();
         }
         let steps = [
             RestoreStep::Begin { id },
@@ -34,7 +34,7 @@ impl World {
             RestoreStep::Commit { id, parts: 1, digest },
         ];
         for command in commands.into_iter().chain(steps.map(|step| Command::Restore { step })) {
-            self.state.apply(Envelope { trace: String::new(), now_ns: self.now_ns, command });
+            self.store(Envelope { trace: String::new(), now_ns: self.now_ns, command });
         }
         self.late.clear();
         self.storage.enter_epoch();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use controllers::leader::Leader;
 use model::id::Seed;
 use model::{FeatureLevel, SchedulerConfiguration};
-use state::{Command, Envelope, Event, Operation, Outcome, State};
+use state::{Applied, Command, Envelope, Event, Operation, Outcome, State};
 use uuid::Uuid;
 
 use crate::SECOND_NS;
@@ -15,6 +15,7 @@ use crate::leader::{Proposal, at, new_leader};
 use crate::machine::Machine;
 use crate::pacing::Outside;
 use crate::random::Random;
+use crate::recording::Log;
 use crate::storage::Storage;
 
 const START_NS: i64 = 1_000_020 * SECOND_NS;
@@ -36,12 +37,22 @@ pub(crate) struct World {
     pub(crate) delays: Option<Random>,
     /// The flaky releases that have had their one crash.
     pub(crate) flaked: BTreeSet<String>,
+    /// Empty unless the story is recorded. New servers begin a new log.
+    pub(crate) logs: Vec<Log>,
     ids: Random,
     verbose: bool,
 }
 
 impl World {
     pub(crate) fn new(verbose: bool, level: FeatureLevel) -> Self {
+        World::begin(verbose, level, Vec::new())
+    }
+
+    pub(crate) fn recorded(level: FeatureLevel) -> Self {
+        World::begin(false, level, vec![Log::new()])
+    }
+
+    fn begin(verbose: bool, level: FeatureLevel, logs: Vec<Log>) -> Self {
         let state = State::new();
         let mut world = World {
             leader: new_leader(&state, Seed(Uuid::nil()), START_NS),
@@ -57,6 +68,7 @@ impl World {
             late: Vec::new(),
             delays: None,
             flaked: BTreeSet::new(),
+            logs,
             ids: Random::new(0),
             verbose,
         };
@@ -94,7 +106,7 @@ impl World {
         }
         let is_inventory =
             matches!(envelope.command, Command::Operate { operation: Operation::TakeInventory { .. } });
-        let applied = self.state.apply(envelope);
+        let applied = self.store(envelope);
         let events = applied.events.iter().map(|event| (applied.index, event));
         self.leader.on_events(&self.state, events, at(self.now_ns));
         applied.events.iter().for_each(|event| self.storage.volumes.note(&self.state, event));
@@ -106,6 +118,21 @@ impl World {
             false => self.checker.after_command(&self.state, &applied.events, &self.machines, self.now_ns),
         }
         applied.outcome
+    }
+
+    /// Applies a command, and tells neither the leader nor the checker.
+    pub(crate) fn store(&mut self, envelope: Envelope) -> Applied {
+        if let Some(log) = self.logs.last_mut() {
+            log.push(envelope.encode().into());
+        }
+        self.state.apply(envelope)
+    }
+
+    pub(crate) fn lose_servers(&mut self) {
+        self.state = State::new();
+        if !self.logs.is_empty() {
+            self.logs.push(Log::new());
+        }
     }
 
     /// Lets one second pass.

@@ -17,6 +17,10 @@ mod rules {
     mod without_operator;
 }
 
+mod recorded {
+    mod replay;
+}
+
 use stories::{Excuse, Feature, invent, tell};
 
 /// One test for each story of `mended.txt`, named by its title. `build.rs` writes them.
