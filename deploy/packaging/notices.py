@@ -3,7 +3,7 @@
 Usage: python3 deploy/packaging/notices.py DIRECTORY drover|workstation, from the root of the repository
 
 It copies the crates' own files at any depth, because a manifest names neither the licence of bundled C code nor a
-NOTICE file. The folder `licenses` beside it has the notices of what the linker adds, as zig 0.13 ships them.
+NOTICE file. The folder `licenses` beside it has the notices of what the linker adds, as zig 0.17.1 ships them.
 """
 
 import json
