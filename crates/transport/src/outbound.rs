@@ -17,7 +17,7 @@ use ureq::tls::{RootCerts, TlsConfig};
 use url::Url;
 
 pub use error::OutboundError;
-pub use request::{Body, Request, without_login};
+pub use request::{Body, Request};
 pub use response::{Response, retry_after};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);

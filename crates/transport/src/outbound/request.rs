@@ -115,8 +115,8 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The URL without its user and password, as a message may show it.
-pub fn without_login(url: &Url) -> Url {
+/// The URL without its user and password.
+fn without_login(url: &Url) -> Url {
     let mut url = url.clone();
     // Both fail only for a URL that cannot have a user.
     let _ = (url.set_username(""), url.set_password(None));

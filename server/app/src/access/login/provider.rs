@@ -6,6 +6,7 @@ use std::time::Duration;
 use api::acl::AuthMethodConfig;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use gotext::without_url_secrets;
 use jsonwebtoken::DecodingKey;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -13,7 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use transport::outbound::{Outbound, OutboundError, Request, without_login};
+use transport::outbound::{Outbound, OutboundError, Request};
 use url::Url;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,8 +56,8 @@ impl Provider {
         if endpoints.issuer.trim_end_matches('/') != issuer {
             return Err(format!(
                 "OIDCDiscoveryURL is {}, but the provider calls itself {}",
-                shown(issuer),
-                shown(&endpoints.issuer)
+                without_url_secrets(issuer),
+                without_url_secrets(&endpoints.issuer)
             ));
         }
         Ok((provider, endpoints))
@@ -65,8 +66,9 @@ impl Provider {
     /// The keys of a key set. Kinds that are not supported are skipped.
     pub(super) async fn keys(&self, url: &str) -> Result<Vec<DecodingKey>, String> {
         let set: Value = self.call(url, None, None).await?;
-        let keys =
-            set["keys"].as_array().ok_or_else(|| format!("{}: the answer is not a key set", shown(url)))?;
+        let keys = set["keys"]
+            .as_array()
+            .ok_or_else(|| format!("{}: the answer is not a key set", without_url_secrets(url)))?;
         Ok(keys
             .iter()
             .filter_map(|key| DecodingKey::from_jwk(&Deserialize::deserialize(trimmed(key)).ok()?).ok())
@@ -81,7 +83,7 @@ impl Provider {
         form: Option<String>,
     ) -> Result<T, String> {
         let body = self.exchange(url, authorization, form).await?;
-        serde_json::from_slice(&body).map_err(|error| format!("{}: {error}", shown(url)))
+        serde_json::from_slice(&body).map_err(|error| format!("{}: {error}", without_url_secrets(url)))
     }
 
     /// Like [`Provider::call`], for an answer of any form.
@@ -91,7 +93,7 @@ impl Provider {
         authorization: Option<String>,
         form: Option<String>,
     ) -> Result<Vec<u8>, String> {
-        let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", shown(url));
+        let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", without_url_secrets(url));
         let target: Url = url.parse().map_err(|error| failed(&error))?;
         let client = Arc::clone(&self.0);
         let turn = tokio::time::timeout(TIMEOUT, CALLS.acquire())
@@ -113,18 +115,13 @@ impl Provider {
             exchange.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         if !status.is_success() {
             let said: Value = serde_json::from_slice(&body).unwrap_or_default();
-            return Err(format!("{}: {status} {}", shown(url), said["error"].as_str().unwrap_or_default()));
+            return Err(format!(
+                "{}: {status} {}",
+                without_url_secrets(url),
+                said["error"].as_str().unwrap_or_default()
+            ));
         }
         Ok(body)
-    }
-}
-
-/// A URL for the log. One without a login stays as it is written, because an issuer is compared by its exact text.
-fn shown(url: &str) -> String {
-    match Url::parse(url) {
-        _ if !url.contains('@') => url.to_owned(),
-        Ok(parsed) => without_login(&parsed).into(),
-        Err(_) => "the provider's URL".to_owned(),
     }
 }
 
