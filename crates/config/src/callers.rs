@@ -106,6 +106,11 @@ enum Users {
 }
 
 impl Config {
+    /// True for a server that accepts RPC without TLS.
+    pub(crate) fn has_plain_rpc(&self) -> bool {
+        self.server.enabled && (!self.tls.rpc || self.tls.rpc_upgrade_mode)
+    }
+
     /// # Errors
     /// `trusted_users` has a name that this machine does not know.
     pub fn callers(&self) -> Result<Callers, NoSuchUser> {
@@ -135,9 +140,8 @@ impl Config {
     }
 
     pub(super) fn warnings_about_callers(&self) -> Vec<String> {
-        let has_plain_rpc = self.server.enabled && (!self.tls.rpc || self.tls.rpc_upgrade_mode);
         let trusts_all = self.trusted_networks.iter().any(|range| range.0.prefix_len() == 0);
-        let is_open = trusts_all && (!self.acl.enabled || has_plain_rpc);
+        let is_open = trusts_all && (!self.acl.enabled || self.has_plain_rpc());
         let open = is_open.then_some(
             "trusted_networks has every address, so each caller that reaches this agent controls the cluster; turn on TLS and \
              ACLs. To open only the tasks' ports, set client.guard_private_ports = false instead",

@@ -48,7 +48,6 @@ impl Config {
         let beyond_loopback = |own: &str| listens(own, |ip| !ip.is_loopback());
         let on_loopback = listens(&self.addresses.http, |ip| ip.is_loopback() || ip.is_unspecified());
         let has_open_api = !(self.acl.enabled || self.tls.http && self.tls.verify_https_client);
-        let has_plain_rpc = self.server.enabled && (!self.tls.rpc || self.tls.rpc_upgrade_mode);
         let discovery = &self.discovery;
         let is_exposed = |port: u16| self.client.enabled && port != 0 && !discovery.bind_addr.is_loopback();
         let has_open_consul = !self.acl.enabled && self.client.enabled && discovery.consul_port != 0;
@@ -61,7 +60,7 @@ impl Config {
                 ranges,
             ),
             (
-                has_plain_rpc && beyond_loopback(&self.addresses.rpc),
+                self.has_plain_rpc() && beyond_loopback(&self.addresses.rpc),
                 self.acl.open_rpc_port().serves(),
                 networks,
                 ranges,
@@ -74,7 +73,7 @@ impl Config {
                 "list those names in trusted_hosts",
             ),
             (
-                has_plain_rpc && self.acl.enabled,
+                self.has_plain_rpc() && self.acl.enabled,
                 "With ACLs and without TLS, RPC serves only root and the server's own user on its machine",
                 "trusted_users",
                 "list the other agents' users in trusted_users",
