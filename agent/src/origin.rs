@@ -1,5 +1,4 @@
-//! Tells whether a release before 0.4.0 has made an agent's data. Such an agent has to survive its upgrade, so it only
-//! warns of some settings that a new agent refuses.
+//! Tells whether a release before 0.4.0 has made an agent's data. Its cluster takes no Consul by itself.
 
 use std::path::{Path, PathBuf};
 

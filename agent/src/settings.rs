@@ -36,17 +36,7 @@ pub(super) fn load(flags: &Flags) -> Result<Settings, AgentError> {
     render_addresses_to_join(&mut config)?;
     config.render_consul_address()?;
     config.validate()?;
-    if !loaded.newly_refused.is_empty() && !super::origin::is_from_earlier_release(&config) {
-        return Err(AgentError::Flag(format!(
-            "Error loading configuration: {}",
-            loaded.newly_refused.join("\n")
-        )));
-    }
     let mut warnings = [loaded.warnings, followed].concat();
-    let kept =
-        "an earlier release has made this agent's data, so the agent treats the key as that release did";
-    warnings.extend(loaded.newly_refused.iter().map(|fault| format!("{fault}; {kept}")));
-    warnings.extend(loaded.tolerated.iter().map(|fault| format!("{fault}; the key has no effect")));
     warnings.extend(config.warnings());
     let (leaves, drains) =
         (config.leave_on_interrupt || config.leave_on_terminate, config.client.drain_on_shutdown.is_some());

@@ -44,8 +44,6 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
         invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir));
     }
     faults.extend(invalid.iter().map(ToString::to_string));
-    faults.extend(loaded.tolerated);
-    faults.extend(loaded.newly_refused);
     let mut of_client = agent::client_errors(&loaded.config);
     of_client.retain(|fault| !faults.contains(fault));
     faults.extend(of_client);

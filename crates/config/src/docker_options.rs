@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::Config;
+use super::{Config, ConfigError};
 
 #[derive(Clone, Copy)]
 enum Kind {
@@ -39,17 +39,16 @@ pub(super) fn is_known(name: &str) -> bool {
 }
 
 impl Config {
-    /// Does for the result of [`crate::parse`] what loading does with the options. Returns its warnings and its errors.
-    pub fn apply_docker_options(&mut self) -> (Vec<String>, Vec<String>) {
+    /// Writes the options into the driver's `config`, and returns warnings and errors. As in Nomad, a `config` in the files
+    /// replaces them all, and then each gets a warning. Loading does this, and [`crate::parse`] does not.
+    pub fn apply_docker_options(&mut self) -> (Vec<String>, Vec<ConfigError>) {
         let (mut warnings, mut wrong) = (Vec::new(), Vec::new());
         apply(self, &mut warnings, &mut wrong);
         (warnings, wrong)
     }
 }
 
-/// Writes the options into the driver's `config`. As in Nomad, a `config` in the files replaces them all, and then each
-/// gets a warning. An option with a wrong value is left out and gets a sentence in `wrong`.
-pub(super) fn apply(config: &mut Config, warnings: &mut Vec<String>, wrong: &mut Vec<String>) {
+fn apply(config: &mut Config, warnings: &mut Vec<String>, wrong: &mut Vec<ConfigError>) {
     let is_replaced = config.plugin.get("docker").is_some_and(|plugin| !plugin.config.is_empty());
     for &(option, block, key, kind) in OPTIONS {
         let Some(text) = config.client.options.get(option).filter(|text| !text.is_empty()) else { continue };
@@ -59,7 +58,7 @@ pub(super) fn apply(config: &mut Config, warnings: &mut Vec<String>, wrong: &mut
             continue;
         }
         match (value(kind, text), block) {
-            (Err(why), _) => wrong.push(format!("client.options: {option:?} cannot be {text:?}: {why}")),
+            (Err(why), _) => wrong.push(ConfigError::DockerOption { option, text: text.clone(), why }),
             (Ok(value), block) => {
                 let driver = &mut config.plugin.entry("docker".to_owned()).or_default().config;
                 let place = driver.entry(block.unwrap_or(key).to_owned()).or_default();

@@ -1,4 +1,4 @@
-//! Collects all errors of configuration files. The decoder stops at its first error, so this mends or removes the key
+//! Collects all errors of configuration files. The decoder stops at its first error, so this removes the key
 //! that it names, and decodes again.
 
 use super::decode::{DecodeError, DecodeErrorKind, Source};
@@ -9,50 +9,12 @@ use std::path::Path;
 
 /// The most errors reported for one file.
 const ERRORS_MAX: usize = 100;
-/// The beginnings of the keys and blocks that earlier releases took with any content.
-const TOLERATED: &[&str] = &[
-    "autopilot",
-    "client.no_host_uuid",
-    "client.template.block_query_wait",
-    "client.template.consul_retry",
-    "client.template.function_blacklist",
-    "client.template.max_stale",
-    "client.template.nomad_retry",
-    "client.template.use_client_consul_token",
-    "client.template.vault_retry",
-    "consul.auth",
-    "consul.checks_use_advertise",
-    "consul.client_failures_",
-    "consul.server_failures_",
-    "consul.service_auth_method",
-    "consul.service_identity",
-    "consul.task_auth_method",
-    "consul.task_identity",
-    "consul.timeout",
-    "enable_syslog",
-    "log_include_location",
-    "log_rotate_bytes",
-    "log_rotate_duration",
-    "log_rotate_max_files",
-    "server.root_key_",
-    "syslog_facility",
-    "telemetry.allowed_metadata_keys_in_metrics",
-    "telemetry.disable_dispatched_job_summary_metrics",
-    "telemetry.disable_quota_utilization_metrics",
-    "telemetry.filter_default",
-    "telemetry.include_alloc_metadata_in_metrics",
-    "telemetry.prefix_filter",
-    "telemetry.use_node_name",
-    "ui.content_security_policy",
-];
 
 /// What loading has found so far; see [`load::Loaded`].
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) errors: Vec<ConfigError>,
     pub(super) warnings: Vec<String>,
-    pub(super) tolerated: Vec<String>,
-    pub(super) newly_refused: Vec<String>,
 }
 
 impl Findings {
@@ -84,18 +46,10 @@ impl Findings {
         if error.kind == DecodeErrorKind::UnknownKey && lower_case(tree, &error.path).is_some() {
             return true;
         }
-        let (path, lacks_unit) =
-            (error.path.clone(), error.kind == DecodeErrorKind::Invalid(duration::NO_UNIT.into()));
+        let path = error.path.clone();
         let error = load::located(error, file);
         let node = at(tree, &path);
         let is_blank = node.as_ref().is_some_and(|node| node.value == Value::Text(String::new()));
-        if let Some(node) = node.filter(|_| lacks_unit)
-            && let Value::Integer(ns @ 1..) = node.value
-        {
-            node.value = Value::Text(format!("{ns}ns"));
-            self.newly_refused.push(error.to_string());
-            return true;
-        }
         let removed = remove(tree, &path);
         match &error {
             _ if !removed => self.errors.push(error),
@@ -103,11 +57,6 @@ impl Findings {
             ConfigError::Invalid { .. } if is_blank => {}
             ConfigError::UnknownKey { block, key, .. } if let Some(why) = ignored::reason(block, key) => {
                 self.warnings.push(format!("{}: {} has no effect: {why}", file.display(), path.join(".")));
-            }
-            ConfigError::Invalid { key, .. } | ConfigError::UnknownKey { block: key, .. }
-                if TOLERATED.iter().any(|prefix| key.starts_with(prefix)) =>
-            {
-                self.tolerated.push(error.to_string());
             }
             _ => self.errors.push(error),
         }
@@ -129,8 +78,7 @@ impl Findings {
                     .any(|end| key.ends_with(end)) =>
             {
                 let (file, key, message) = (file.to_owned(), key.to_owned(), duration::NO_UNIT.to_owned());
-                self.newly_refused
-                    .push(ConfigError::Invalid { file, line: node.line, key, message }.to_string());
+                self.errors.push(ConfigError::Invalid { file, line: node.line, key, message });
             }
             _ => {}
         }

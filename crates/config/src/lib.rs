@@ -336,6 +336,9 @@ pub enum ConfigError {
         key: String,
         message: String,
     },
+    /// A wrong value of one of Docker's keys in `client.options`.
+    #[error("client.options: {option:?} cannot be {text:?}: {why}")]
+    DockerOption { option: &'static str, text: String, why: &'static str },
     /// A block of Nomad's that would change the agent's behaviour and is not supported.
     #[error("{}: {what} is not supported yet", .file.display())]
     Unsupported {

@@ -6,7 +6,7 @@
 use super::decode::{DecodeError, DecodeErrorKind, Source};
 use super::findings::Findings;
 use super::node::Node;
-use super::{Config, ConfigError, Written, docker_options, hcl, merge, unsupported};
+use super::{Config, ConfigError, Written, hcl, merge, unsupported};
 use gotext::text_file::TextFile;
 use serde::Deserialize;
 use sorting::SliceOrder;
@@ -30,11 +30,6 @@ pub struct Loaded {
     pub written: Written,
     /// Sentences about keys that were accepted without effect.
     pub warnings: Vec<String>,
-    /// Sentences about wrong values that an agent starts without, because earlier releases did not read their keys.
-    pub tolerated: Vec<String>,
-    /// Sentences about errors that releases before 0.4.0 accepted. `config` has what those releases made of the values,
-    /// so that an agent with their data can go on with a warning. Any other agent must not start.
-    pub newly_refused: Vec<String>,
 }
 
 /// Read every path in order: a file as it is, a directory as its `*.hcl` and `*.json` files by name. With `dev`, the
@@ -62,12 +57,14 @@ pub fn load_all(paths: &[PathBuf], dev: bool) -> (Loaded, Vec<ConfigError>) {
         }
     }
     let mut config = found.note(decode(&tree, Path::new("merged configuration"))).unwrap_or_default();
-    let Findings { errors, mut warnings, tolerated, mut newly_refused } = found;
-    docker_options::apply(&mut config, &mut warnings, &mut newly_refused);
+    let Findings { mut errors, mut warnings } = found;
+    let (of_options, wrong_options) = config.apply_docker_options();
+    warnings.extend(of_options);
+    errors.extend(wrong_options);
     config.dev_mode = dev;
     config.tls.complete();
     let written = Written::of(tree.into_json());
-    (Loaded { config, files, written, warnings, tolerated, newly_refused }, errors)
+    (Loaded { config, files, written, warnings }, errors)
 }
 
 /// Read one text as if it were a file of that name, for tests and for configuration that comes from elsewhere.

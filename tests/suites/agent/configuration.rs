@@ -31,7 +31,6 @@ fn validate_names_all_errors_at_once() {
 fn a_node_reflects_its_configuration() {
     let config = r#"
         bind_addr = "{{ GetAllInterfaces | include \"network\" \"127.0.0.0/8\" | attr \"address\" }}"
-        log_rotate_duration = "1d"
         client {
             network_interface = "{{ GetAllInterfaces | include `flags` `loopback` | attr `name` }}"
             network_speed = 77
@@ -43,7 +42,6 @@ fn a_node_reflects_its_configuration() {
         plugin "raw_exec" { config { enabeld = true } }"#;
     let agent = Agent::with_node(&["-dev"], config);
     agent.wait_for_log("unknown option \"enabeld\"");
-    agent.wait_for_log("log_rotate_duration");
     let node = agent.get(&format!("/v1/node/{}", agent.get("/v1/nodes")[0]["ID"].as_str().unwrap()));
     let (attributes, resources) = (&node["Attributes"], &node["NodeResources"]);
     assert_eq!(attributes["nomad.service_discovery"], "false");

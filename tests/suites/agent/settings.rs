@@ -10,7 +10,7 @@ const CONFIG: &str = r#"
 enable_syslog        = true
 syslog_facility      = "local3"
 log_include_location = true
-autopilot { cleanup_dead_servers = false  min_quorum = 5  server_stabilization_time = "3s"  mistyped = 1 }
+autopilot { cleanup_dead_servers = false  min_quorum = 5  server_stabilization_time = "3s" }
 server {
   plan_apply_pipeline = 2
   non_production      = true
@@ -44,7 +44,6 @@ fn keys_have_their_effect_or_give_their_reason() {
     for key in ["plan_apply_pipeline", "non_production", "node_limit_for_feasibility_checks", "img_src"] {
         agent.wait_for_log(&format!("{key} has no effect: "));
     }
-    agent.wait_for_log("unexpected key mistyped");
     eventually("the autopilot block", || {
         let stored = agent.get("/v1/operator/autopilot/configuration");
         json!([stored["CleanupDeadServers"], stored["MinQuorum"], stored["ServerStabilizationTime"]])
@@ -76,7 +75,7 @@ fn keys_have_their_effect_or_give_their_reason() {
 }
 
 #[test]
-fn a_duration_without_a_unit_stops_a_new_agent_and_not_an_upgraded_one() {
+fn a_duration_without_a_unit_stops_an_agent_however_old_its_data_is() {
     let dir = tempfile::tempdir().unwrap();
     let right = format!("data_dir = {:?}\nbind_addr = \"127.0.0.1\"\n", dir.path().join("data"));
     let wrong = format!("{right}server {{ job_gc_threshold = 60 }}\n");
@@ -93,7 +92,5 @@ fn a_duration_without_a_unit_stops_a_new_agent_and_not_an_upgraded_one() {
     assert!(is_refused(), "with data of this release");
     // Earlier releases leave no such file.
     std::fs::remove_file(dir.path().join("data/server/made-by")).unwrap();
-    for _each_start in 0..2 {
-        Agent::start(&flags, &wrong).wait_for_log(said);
-    }
+    assert!(is_refused(), "with data of an earlier release");
 }

@@ -30,6 +30,7 @@ pub(super) fn findings(shown: &Value, client_errors: ClientErrors) -> Vec<Findin
         Err(error) => return [found, vec![refusal("the configuration", error)]].concat(),
     };
     let (warnings, wrong) = config.apply_docker_options();
+    let wrong = wrong.iter().map(ToString::to_string);
     let faults =
         config.faults().into_iter().map(|fault| fault.to_string()).chain(wrong).chain(client_errors(&config));
     found.extend(

@@ -74,7 +74,6 @@ impl ConfigDir {
         if faults.is_empty() {
             faults.extend(loaded.config.faults().iter().map(ToString::to_string));
             faults.extend(agent::client_errors(&loaded.config));
-            faults.extend(loaded.newly_refused);
         }
         if faults.is_empty() {
             Ok(loaded.config)

@@ -22,12 +22,12 @@ fn a_key_that_nomad_ignores_gets_a_warning() {
         ("server_join { retry_join = [\"a\"] }", "server_join"),
         ("meta { rack = 1 }", "meta"),
     ] {
-        let Loaded { warnings, tolerated, config, .. } = loaded(text).unwrap();
+        let Loaded { warnings, config, .. } = loaded(text).unwrap();
         assert!(
             warnings.len() == 1 && warnings[0].contains(&format!(": {key} has no effect: ")),
             "{warnings:?}"
         );
-        assert!(tolerated.is_empty() && config.server.join().retry_join.is_empty(), "{text}");
+        assert!(config.server.join().retry_join.is_empty(), "{text}");
     }
     for refused in
         ["consulx { }", "client { retry_join = [] }", "tls { verify = true }", "consul { ssl = \"x\" }"]
@@ -37,7 +37,7 @@ fn a_key_that_nomad_ignores_gets_a_warning() {
 }
 
 #[test]
-fn a_wrong_value_that_an_earlier_release_took_does_not_stop_an_agent() {
+fn a_wrong_value_is_an_error_also_in_a_key_that_earlier_releases_did_not_read() {
     for (text, key) in [
         ("client { template { use_client_consul_token = \"x\" } }", "use_client_consul_token"),
         ("consul { checks_use_advertise = \"x\" }", "checks_use_advertise"),
@@ -46,8 +46,8 @@ fn a_wrong_value_that_an_earlier_release_took_does_not_stop_an_agent() {
         ("consul { task_auth_method { a = 1 } }", "task_auth_method"),
         ("consul { task_identity { ttl = \"x\" } }", "task_identity"),
     ] {
-        let tolerated = loaded(text).unwrap().tolerated;
-        assert!(tolerated.len() == 1 && tolerated[0].contains(key), "{text}: {tolerated:?}");
+        let error = loaded(text).unwrap_err().to_string();
+        assert!(error.contains(key), "{text}: {error}");
     }
 }
 
@@ -62,13 +62,19 @@ fn keys_are_read_in_any_case_and_names_keep_theirs() {
 
 #[test]
 fn a_duration_without_a_unit_is_named() {
-    let text = "client { max_kill_timeout = 60 }\nserver { heartbeat_grace = 0 }
-        plugin \"docker\" { config { pids_limit = 9\n gc { image_delay = 180 } } }";
-    let Loaded { newly_refused, config, .. } = loaded(text).unwrap();
-    let said = Vec::from_iter(newly_refused.iter().filter_map(|fault| Some(fault.split_once("a.hcl:")?.1)));
-    let keys = ["1: client.max_kill_timeout", "4: plugin.docker.config.gc.image_delay"];
-    assert_eq!(said, keys.map(|key| format!("{key}: a duration needs a unit, as in \"60s\"")));
-    assert_eq!(config.client.max_kill_timeout, Duration::from_nanos(60), "for an agent that is upgraded");
+    for (text, key) in [
+        ("client { max_kill_timeout = 60 }", "client.max_kill_timeout"),
+        ("plugin \"docker\" { config { gc { image_delay = 180 } } }", "plugin.docker.config.gc.image_delay"),
+    ] {
+        let error = loaded(text).unwrap_err().to_string();
+        assert!(
+            error.ends_with(&format!("a.hcl:1: {key}: a duration needs a unit, as in \"60s\"")),
+            "{error}"
+        );
+    }
+    assert!(
+        loaded("server { heartbeat_grace = 0 }\nplugin \"docker\" { config { pids_limit = 9 } }").is_ok()
+    );
     assert!(loaded("client { max_kill_timeout = -1 }").is_err());
 }
 
@@ -77,7 +83,6 @@ fn dockers_options_become_its_config_unless_it_has_one() {
     let options = r#"client { options {
         "docker.privileged.enabled" = true, "docker.volumes.enabled" = "T", "docker.cleanup.image" = "false"
         "docker.cleanup.image.delay" = "1h", "docker.caps.whitelist" = "CHOWN, NET_ADMIN"
-        "docker.endpoint" = "tcp://127.0.0.1:1", "docker.cleanup.container" = "no"
     } }"#;
     let alone = loaded(&format!("{options}\nplugin \"docker\" {{ }}")).unwrap();
     let expected = json!({
@@ -85,12 +90,17 @@ fn dockers_options_become_its_config_unless_it_has_one() {
         "volumes": {"enabled": true}, "gc": {"image": false, "image_delay": "1h"},
     });
     assert_eq!(json!(alone.config.plugin["docker"].config), expected);
-    let [container, endpoint] = &alone.newly_refused[..] else { panic!("{:?}", alone.newly_refused) };
-    assert!(container.contains("\"docker.cleanup.container\" cannot be \"no\"") && endpoint.contains("Unix"));
+    for (wrong, words) in [
+        (r#""docker.endpoint" = "tcp://127.0.0.1:1""#, "Unix"),
+        (r#""docker.cleanup.container" = "no""#, r#""docker.cleanup.container" cannot be "no""#),
+    ] {
+        let error = loaded(&format!("client {{ options {{ {wrong} }} }}")).unwrap_err().to_string();
+        assert!(error.contains(words), "{error}");
+    }
     assert!(alone.warnings.is_empty() && alone.config.warnings().is_empty());
 
     let replaced =
         loaded(&format!("{options}\nplugin \"docker\" {{ config {{ pids_limit = 9 }} }}")).unwrap();
     assert_eq!(json!(replaced.config.plugin["docker"].config), json!({"pids_limit": 9}));
-    assert_eq!((replaced.warnings.len(), replaced.newly_refused.len()), (7, 0));
+    assert_eq!(replaced.warnings.len(), 5);
 }
