@@ -134,7 +134,6 @@ impl Session {
                     self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());
                     self.responder.mount_guard.report();
-                    self.answers.ask_about_networks(established.welcome.knows_networks);
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     self.told_servers.send_replace(v1::ServerList {
                         addresses: established.welcome.servers.clone(),
@@ -263,17 +262,17 @@ impl Session {
                     }
                 }
                 Ok(()) = node.changed() => {
-                    let update = v1::NodeUpdate { node: encode(&node.borrow_and_update().with_version_deferred()).into() };
+                    let update = v1::NodeUpdate { node: encode(&*node.borrow_and_update()).into() };
                     if !send(&outgoing, message(AgentBody::Node(update))).await {
                         return "cannot send to the server";
                     }
                 }
                 Ok(()) = questions.changed() => {
-                    if !self.ask(&mut known, welcome.answers, &outgoing).await {
+                    if !self.ask(&mut known, &outgoing).await {
                         return "cannot send to the server";
                     }
                 }
-                Ok(()) = unsigned.changed(), if welcome.signs => {
+                Ok(()) = unsigned.changed() => {
                     for request in self.signing.due(&mut sent) {
                         if !send(&outgoing, message(AgentBody::Sign(request))).await {
                             return "cannot send to the server";
@@ -292,14 +291,8 @@ impl Session {
     }
 
     /// Sends the template queries that this server does not have yet. Returns false if sending fails.
-    async fn ask(&self, known: &mut BTreeSet<u64>, answers: bool, outgoing: &Outgoing) -> bool {
+    async fn ask(&self, known: &mut BTreeSet<u64>, outgoing: &Outgoing) -> bool {
         while let Some(ask) = self.answers.ask(known) {
-            if !answers {
-                tracing::warn!(
-                    "the server does not support template queries; affected tasks wait until it is upgraded"
-                );
-                return true;
-            }
             if !send(outgoing, message(AgentBody::Ask(ask))).await {
                 return false;
             }

@@ -4,7 +4,6 @@
 mod reader;
 #[cfg(test)]
 mod tests;
-mod whole;
 mod writer;
 
 use std::collections::BTreeMap;

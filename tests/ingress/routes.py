@@ -164,8 +164,7 @@ def a_cluster_without_acls_gets_advice_and_then_a_site(world: World) -> None:
         eventually("the node", lambda: "ready" in plain.drover("node", "status"))
         assert "-node-pool" in refusal(plain.set_up)
         assert "-host-network=default" in refusal(lambda: plain.set_up("-node-pool=edge"))
-        # Scripts that were written for release 0.5.0 name lego.
-        plain.set_up("-node-pool=edge", "-host-network=default", "-lego=/usr/local/sbin/lego")
+        plain.set_up("-node-pool=edge", "-host-network=default")
         world.pebble.point("plain.test", [machine.public])
         plain.site("plain", "plain.test")
         plain.await_page("plain.test", "plain")

@@ -20,6 +20,7 @@ use tonic::transport::Channel;
 
 use memory::Memory;
 pub use observations::{Counters, Observations, ObservedAlloc};
+pub use session::hello;
 
 #[derive(Debug, Clone)]
 pub struct Options {

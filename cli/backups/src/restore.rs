@@ -92,7 +92,7 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
         console.line("This was a dry run. Nothing was restored.");
         return Ok(0);
     }
-    // Scripts compare the standard output. Servers before release 0.3.0 send no report.
+    // Scripts compare the standard output.
     if let Some(report) = report {
         console.error(changes(&report));
         console.error(status::after_restore(&client).await);

@@ -10,6 +10,7 @@ mod closed;
 mod defaults;
 mod dependents;
 mod jobs;
+mod leftovers;
 mod nodes;
 mod peers;
 mod settings;

@@ -195,7 +195,7 @@ impl NetworkProbe {
         let answers = &self.context.tasks.answers;
         let (mut subscription, query) =
             (Subscription::of_node(answers), Query::Catalog(Lookup::CallBack(ports)));
-        let has_server = self.context.contact.borrow().is_none() && answers.asks_about_networks();
+        let has_server = self.context.contact.borrow().is_none();
         if !has_server || self.used.is_empty() || subscription.follow([query.clone()].into()).is_err() {
             return Vec::new();
         }

@@ -65,7 +65,7 @@ impl Setup {
         network: &NetworkTurns,
         fresh: bool,
     ) -> bool {
-        // Servers of 0.5.0 do not know the refusal, and any server may have placed the allocation just before it.
+        // The servers may have placed the allocation just before they learned of the refusal.
         if fresh
             && matches!(self, Setup::Idle | Setup::Done)
             && let Some(why) = refusal(context, &record.alloc())

@@ -62,7 +62,6 @@ impl Signing {
     ) -> Result<String, String> {
         let ServiceIdentity { task, written_name: service, name: interpolated_service } = service;
         let request = Sign { number: 0, alloc_id: alloc.to_string(), task, service, interpolated_service };
-        // A server of an earlier release signs those of the task instead.
         let mut signed = self.ask(request).await?.into_iter();
         let own = signed.find(|identity| identity.name.starts_with(CONSUL_SERVICE_IDENTITY));
         own.map(|identity| identity.token).ok_or_else(|| "the server signed no such identity".to_owned())

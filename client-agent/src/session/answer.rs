@@ -1,8 +1,8 @@
 //! Sends the answer to an HTTP request back to the server.
 //!
 //! A short answer travels in the session. A long one, such as a log, takes a second connection, so that heartbeats and
-//! status updates do not wait behind it. If the server is of 0.2, or no such connection leads to it, the answer takes
-//! the session too. An answer on the second connection goes on when the session ends.
+//! status updates do not wait behind it. If no such connection leads to the server, the answer takes the session too.
+//! An answer on the second connection goes on when the session ends.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
@@ -98,11 +98,10 @@ impl Ways {
         &self,
         asked: &HttpRequestFrame,
     ) -> Option<(Arc<Channel>, mpsc::Sender<AnswerPart>, Streaming<AnswerEnd>)> {
-        let ticket = Some(asked.ticket.clone()).filter(|ticket| !ticket.is_empty())?;
         for _ in 0..CONNECTIONS_MAX {
             let (channel, (parts, queued)) = (self.channel()?, mpsc::channel(1));
             parts
-                .try_send(AnswerPart { request: asked.request, ticket: ticket.clone(), frame: None })
+                .try_send(AnswerPart { request: asked.request, ticket: asked.ticket.clone(), frame: None })
                 .ok()?;
             match NodeAgentClient::new(Channel::clone(&channel)).answer(ReceiverStream::new(queued)).await {
                 Ok(taken) => return Some((channel, parts, taken.into_inner())),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use model::Node;
 use model::codec::encode;
+use model::feature_level::TooOld;
 use proto::v1::agent_message::Body as AgentBody;
 use proto::v1::node_agent_client::NodeAgentClient;
 use proto::v1::server_message::Body as ServerBody;
@@ -40,6 +41,8 @@ pub(super) enum HelloError {
     Copy(String),
     #[error("the server belongs to cluster {theirs:?}, this node to {ours:?}")]
     OtherCluster { ours: String, theirs: String },
+    #[error("the server {0}")]
+    OldServer(TooOld),
     #[error("{0}")]
     Store(String),
 }
@@ -75,7 +78,7 @@ pub(super) async fn greet(
     let hello = v1::Hello {
         node_id: node.id.to_string(),
         secret: secret.to_owned(),
-        node: encode(&node.with_version_deferred()).into(),
+        node: encode(node).into(),
         cluster_id: cluster_id.to_owned(),
         tokens,
         region: region.to_owned(),
@@ -97,6 +100,9 @@ pub(super) async fn greet(
     let (incoming, answer) = answered.await.map_err(|_| HelloError::Silent)??;
     match answer.and_then(|answer| answer.body) {
         Some(ServerBody::Welcome(welcome)) => {
+            if !welcome.knows_networks {
+                return Err(HelloError::OldServer(TooOld));
+            }
             let ours = cluster_id.to_owned();
             if !ours.is_empty() && ours != welcome.cluster_id {
                 return Err(HelloError::OtherCluster { ours, theirs: welcome.cluster_id });

@@ -192,7 +192,6 @@ pub(crate) fn disk_not_fetched(now_ns: i64, why: &str, has_data: bool) -> TaskEv
             &format!("Started with the data of an allocation that never began, although {why}"),
         );
     }
-    // Servers of 0.5.0 recognize the event by these words.
     let event = disk(now_ns, &format!("Started with empty directories: {why}"));
     detail(event, TaskEvent::ERROR_CODE, model::ErrorCode::DiskNotMigrated.as_str())
 }

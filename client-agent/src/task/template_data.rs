@@ -47,8 +47,6 @@ type Asked = (Query, Option<(String, String)>);
 struct Inner {
     /// The servers have ACLs on, so tasks cannot share the results of variables.
     per_task: bool,
-    /// The session's server is of 0.6 or later. An earlier one would refuse the agent's questions about networks each second.
-    knows_networks: bool,
     next: u64,
     by_query: BTreeMap<Asked, Followed>,
     numbers: BTreeMap<u64, Asked>,
@@ -98,15 +96,6 @@ impl TemplateData {
         }
     }
 
-    /// Call this before a session asks.
-    pub(crate) fn ask_about_networks(&self, knows_networks: bool) {
-        self.inner.lock().knows_networks = knows_networks;
-    }
-
-    pub(crate) fn asks_about_networks(&self) -> bool {
-        self.inner.lock().knows_networks
-    }
-
     /// Notifies the session of added and removed queries.
     pub(crate) fn questions(&self) -> watch::Receiver<u64> {
         let mut questions = self.questions.subscribe();
@@ -119,15 +108,7 @@ impl TemplateData {
         let inner = self.inner.lock();
         let enough: Vec<u64> =
             known.iter().copied().filter(|number| !inner.numbers.contains_key(number)).collect();
-        let is_known_kind = |query: &Query| {
-            inner.knows_networks
-                || !matches!(query, Query::Catalog(Lookup::MachineAddresses | Lookup::CallBack(_)))
-        };
-        let new = inner
-            .numbers
-            .iter()
-            .filter(|(number, (query, _))| !known.contains(number) && is_known_kind(query))
-            .take(QUESTIONS_AT_ONCE);
+        let new = inner.numbers.iter().filter(|(number, _)| !known.contains(number)).take(QUESTIONS_AT_ONCE);
         let questions: Vec<DataQuestion> = new.map(|(number, query)| question(*number, query)).collect();
         known.retain(|number| inner.numbers.contains_key(number));
         known.extend(questions.iter().map(|question| question.number));

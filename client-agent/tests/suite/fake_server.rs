@@ -83,14 +83,23 @@ impl Inner {
         v1::Signed { number: asked.number, error: error.into(), identities }
     }
 
-    fn set(&self) -> v1::DesiredSet {
+    /// `listed` has the ids of the last set of the session.
+    fn set(&self, listed: &mut BTreeSet<AllocId>) -> v1::DesiredSet {
         let refs = self.allocs.values().map(|alloc| v1::AllocRef {
             id: alloc.id.to_string(),
             alloc_modify_index: alloc.alloc_modify_index,
             desired_status: alloc.desired_status.as_str().to_owned(),
             no_shutdown_delay: alloc.desired_transition.skips_shutdown_delay(),
         });
-        v1::DesiredSet { index: self.index, allocs: refs.collect(), ..Default::default() }
+        let before = std::mem::replace(listed, self.allocs.keys().copied().collect());
+        let removed = before.difference(listed).map(ToString::to_string).collect();
+        v1::DesiredSet {
+            index: self.index,
+            allocs: refs.collect(),
+            removed,
+            is_change: true,
+            ..Default::default()
+        }
     }
 
     fn bodies(&mut self, want: &v1::Want, sent: &mut BTreeSet<(String, u64)>) -> v1::Bodies {
@@ -188,7 +197,8 @@ impl NodeAgent for Service {
                 let answer = match inner.refuse.clone() {
                     Some(refused) => ServerBody::Refused(refused),
                     None => ServerBody::Welcome(v1::Welcome {
-                        knows_networks: false,
+                        knows_networks: !inner.old,
+                        feature_level: if inner.old { 0 } else { model::FeatureLevel::KNOWN.0 },
                         root_keys: None,
                         time_ns: 0,
                         epoch: String::new(),
@@ -200,7 +210,7 @@ impl NodeAgent for Service {
                         tasks_log_in: false,
                         index: inner.index,
                         servers: Vec::new(),
-                        answers: !inner.old,
+                        answers: true,
                         signs: true,
                         wants_inventory: false,
                         access: inner.acls.then(v1::SessionAccess::default),
@@ -209,7 +219,7 @@ impl NodeAgent for Service {
                 // Under the lock, or a test's request could reach the agent before its welcome.
                 to_agent.try_send(Ok(server_message(answer))).ok();
             }
-            let mut sent = BTreeSet::new();
+            let (mut sent, mut listed) = (BTreeSet::new(), BTreeSet::new());
             changed.mark_changed();
             loop {
                 let answers: Vec<ServerBody> = tokio::select! {
@@ -238,7 +248,7 @@ impl NodeAgent for Service {
                             Some(AgentBody::InputAck(_) | AgentBody::Node(_) | AgentBody::Hello(_) | AgentBody::Inventory(_)) | None => vec![],
                         }
                     }
-                    Ok(()) = changed.changed() => vec![ServerBody::Desired(inner.lock().unwrap().set())],
+                    Ok(()) = changed.changed() => vec![ServerBody::Desired(inner.lock().unwrap().set(&mut listed))],
                 };
                 for answer in answers {
                     if to_agent.send(Ok(server_message(answer))).await.is_err() {

@@ -58,7 +58,8 @@ async fn older_set_is_ignored_and_omitted_allocation_is_removed() {
     let job = batch("mock", vec![task("main", "mock_driver", json!({"run_for": "1h"}))]);
     let id = server.place(&job).await;
     server.until(id, ClientStatus::Running).await;
-    server.send(ServerBody::Desired(v1::DesiredSet::default())).await;
+    let older = v1::DesiredSet { removed: vec![id.to_string()], is_change: true, ..Default::default() };
+    server.send(ServerBody::Desired(older)).await;
     let other = server.place(&job).await;
     server.until(other, ClientStatus::Running).await;
     assert_eq!(server.status(id), Some(ClientStatus::Running));

@@ -148,19 +148,14 @@ async fn invalid_template_fails_its_task() {
 }
 
 #[tokio::test]
-async fn queries_wait_for_a_server_that_supports_them() {
+async fn a_server_before_the_previous_release_gets_no_session() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     server.change(|inner| inner.old = true);
     let agent = home.agent(&server).await;
-    let plain = server.place(&batch("plain", vec![shell("t", "exit 0")])).await;
-    let job = batch("waits", vec![with(shell("t", "exit 0"), vec![template("out", KEY, "noop")])]);
-    let id = server.place(&job).await;
-    server.until(plain, ClientStatus::Complete).await;
-    until_event(&server, id, "Missing").await;
-    assert!(server.inspect(|inner| inner.questions.is_empty()));
-    server.write("app", "key", "one").await;
+    let id = server.place(&batch("plain", vec![shell("t", "exit 0")])).await;
+    eventually::eventually("further attempts", async || server.inspect(|inner| inner.sessions > 2)).await;
+    assert!(server.inspect(|inner| inner.updates.is_empty()));
     server.change(|inner| inner.old = false);
-    server.cut().await;
     server.until(id, ClientStatus::Complete).await;
     agent.shutdown().await;
 }

@@ -60,7 +60,7 @@ shape! {
         "Notices" notices: Vec<Notice>,
         /// If a stopped rolling restart halts the job, the ids of the allocations that have stopped it.
         "RestartStoppedBy" restart_stopped_by: Vec<String> = empty,
-        /// True if the job has its allocations and waits for nothing. Older servers leave it out.
+        /// True if the job has its allocations and waits for nothing.
         "Settled" settled: Option<bool>,
         "Status" status: Reported<JobStatus>,
         "Version" version: u64,
@@ -121,7 +121,7 @@ shape! {
         "Nearest" nearest: Vec<Nearest>,
         /// The allocations that have not ended.
         "Placements" placements: Vec<Placement>,
-        /// How many allocations of the present version run and pass their checks, or have succeeded. Older servers leave it out.
+        /// How many allocations of the present version run and pass their checks, or have succeeded.
         "Ready" ready: Option<i64>,
         /// The steps from all nodes to those that could take one more allocation.
         "Rules" rules: Vec<Rule>,
@@ -200,8 +200,7 @@ impl JobExplanation {
 impl GroupExplanation {
     /// True if all that it wants runs or has succeeded.
     pub fn is_reached(&self) -> bool {
-        // An older server does not count the ready ones.
-        self.ready.unwrap_or(self.alive + self.done) >= self.wanted
+        self.ready >= Some(self.wanted)
     }
 
     /// The explanation in one line. `halted` is that of the job.

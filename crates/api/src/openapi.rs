@@ -1,7 +1,6 @@
 //! Builds the OpenAPI 3.1 document from the server's route table and the types of this crate.
 
 mod about;
-mod aliases;
 mod free;
 mod operation;
 mod parameters;
@@ -74,7 +73,6 @@ pub fn document(endpoints: &[Endpoint], refused: &[(&str, &str)]) -> Value {
     tags.dedup();
     let refused: Map<String, Value> =
         refused.iter().map(|(path, why)| (templated(path), About::read(why).summary.into())).collect();
-    aliases::add(&mut registry.schemas);
     json!({
         "openapi": "3.1.0",
         "info": {

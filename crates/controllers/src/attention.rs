@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::condition::{ConditionKind, Conditions, Fault, Subject};
 use model::{JobKey, NodeId};
 use scheduler::explain::{Findings, Sign, node_signs, server_signs, signs};
-use state::{Rule, State};
+use state::State;
 
 use crate::leader::Now;
 use watch::Watch;
@@ -57,9 +57,6 @@ impl Attention {
     /// The conditions to store or clear. It returns a change again until the state shows it.
     pub fn tick(&mut self, state: &State, now: Now) -> Vec<(Subject, Option<Conditions>)> {
         let mut changes = Vec::new();
-        if !state.has_rule(Rule::ConditionsAreStored) {
-            return changes;
-        }
         if now.ticks_ns >= self.compare_at_ns && self.known.index() != state.index() {
             self.compare_at_ns = now.ticks_ns.saturating_add(SECOND_NS);
             let is_first = self.known.index() == 0;
@@ -76,7 +73,7 @@ impl Attention {
             let signs = self.signs_of(state, &subject, now);
             self.note_findings(state, &subject, signs.as_deref());
             let polls = signs.as_deref().is_some_and(|signs| changes_unseen(state, &subject, signs));
-            let look = watch.look(signs.as_deref(), state.condition(&subject), state.feature_level(), now);
+            let look = watch.look(signs.as_deref(), state.condition(&subject), now);
             changes.extend(look.change.map(|condition| (subject.clone(), condition)));
             let again_after_ns = look.again_after_ns.into_iter().chain(polls.then_some(POLL_NS)).min();
             if again_after_ns.is_some() || watch.has_times() {
@@ -103,7 +100,7 @@ impl Attention {
         let subject_count = state.job_count() + state.nodes().count();
         let allocs_max = (WORK_MAX as usize).checked_sub(subject_count * WORK_OF_SUBJECT as usize);
         let is_large = allocs_max.is_none_or(|most| state.allocs().nth(most).is_some());
-        if is_large && state.has_rule(Rule::ConditionsAreStored) {
+        if is_large {
             return None;
         }
         let mut attention = Attention::default();
@@ -141,9 +138,6 @@ impl Attention {
                     state.jobs_with_prefix(key.namespace(), &prefix).map(|(run, _)| Subject::Job(run.key()));
                 subjects.extend(runs.filter(|run| state.condition(run).is_some()));
             }
-        }
-        if state.feature_level() != known.feature_level() {
-            subjects.extend(self.watches.keys().cloned());
         }
         for &id in state.nodes_that_differ(&known) {
             subjects.insert(Subject::Node(id));

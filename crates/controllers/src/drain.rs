@@ -16,7 +16,7 @@ use model::{Allocation, DrainStrategy, JobType, Node};
 use scheduler::protected;
 use scheduler::stops::{self, stays};
 use sorting::Inserted;
-use state::{MoveSteps, Rule, State};
+use state::{MoveSteps, State};
 
 use crate::leader::Now;
 
@@ -124,9 +124,7 @@ impl Drainer {
             }
         }
         jobs.extend(state.moving_allocs().map(|alloc| alloc.job_key()));
-        if state.has_rule(Rule::StopsShareOneBudget) {
-            jobs.extend(state.jobs_with_open_rounds().cloned());
-        }
+        jobs.extend(state.jobs_with_open_rounds().cloned());
         // Each job asks this for all its allocations, and a search of the state's nodes costs several times as much.
         let is_draining = |id: &NodeId| state.node(*id).is_some_and(|node| node.drain.is_some());
         let draining = Vec::from_iter(self.nodes.iter().copied().filter(is_draining));

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use model::{Allocation, Evaluation, JobType};
 use sorting::Inserted;
-use state::{Collect, Rule, State};
+use state::{Collect, State};
 
 pub use row_clock::Ages;
 
@@ -86,14 +86,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             // As in Nomad, a tag keeps its version, and so the job.
             && state.job_versions(key).iter().all(|version| version.version_tag.is_none())
     });
-    for (key, ..) in finished.take(COLLECT_MAX) {
-        collect.jobs.push(key.clone());
-        // At level 0, apply removes only what is listed.
-        if !state.has_rule(Rule::CollectionKeepsWhatDecides) && collect.allocs.len() < COLLECT_MAX {
-            collect.allocs.extend(state.allocs_of_job(key).map(|alloc| alloc.id));
-            collect.evals.extend(state.allocs_of_job(key).map(|alloc| alloc.eval_id));
-        }
-    }
+    collect.jobs = finished.map(|(key, ..)| key.clone()).take(COLLECT_MAX).collect();
     // After a restore, only such a node knows whether it has their volumes.
     let do_jobs_bring_volumes =
         std::cell::LazyCell::new(|| state.jobs().any(|(_, job, _)| job.brings_volumes()));

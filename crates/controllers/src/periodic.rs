@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::PeriodicSchedule;
 use model::id::JobKey;
-use model::{FeatureLevel, PeriodicSchedule};
 use state::State;
 
 /// A launch that has not been applied is repeated after this time.
@@ -19,8 +19,6 @@ pub struct PeriodicJobs {
     due: BTreeSet<(i64, JobKey)>,
     /// The latest time passed in, ns since 1970.
     now_ns: i64,
-    /// The level at which the schedules were read.
-    level: FeatureLevel,
 }
 
 #[derive(Debug)]
@@ -46,18 +44,11 @@ pub struct Launch {
 impl PeriodicJobs {
     /// Loads all periodic jobs from the state.
     pub fn new(state: &State, now_ns: i64) -> Self {
-        let mut clocks = PeriodicJobs { level: state.feature_level(), ..PeriodicJobs::default() };
+        let mut clocks = PeriodicJobs::default();
         for (key, _, _) in state.jobs().filter(|(_, job, _)| job.has_active_schedule()) {
             clocks.note(state, key, now_ns);
         }
         clocks
-    }
-
-    /// Reads the schedules again if the feature level has risen, for which there is no event.
-    pub fn follow_level(&mut self, state: &State, now_ns: i64) {
-        if self.level != state.feature_level() {
-            *self = PeriodicJobs::new(state, now_ns);
-        }
     }
 
     /// Updates or removes a job's timer from its current state.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::id::NodeId;
 use model::{AllocatedResources, Evaluation, Plan, PlanResult};
 use sorting::Inserted;
-use state::{Command, Outcome, Refusal, Rule, State};
+use state::{Command, Outcome, Refusal, State};
 
 /// The command to propose for a scheduler decision.
 #[derive(Debug)]
@@ -28,9 +28,7 @@ pub fn step(state: &State, tenure: u64, mut plan: Plan, mut evals: Vec<Evaluatio
         return None;
     }
     // Apply the rest, but leave the evaluation pending.
-    evals.retain(|eval| {
-        trimmed == 0 || state.has_rule(Rule::PreemptedJobsAreEvaluated) && plan.is_for_preempted(eval)
-    });
+    evals.retain(|eval| trimmed == 0 || plan.is_for_preempted(eval));
     Some(Step { command: Command::ApplyPlan { tenure, plan: Box::new(plan), evals }, trimmed })
 }
 

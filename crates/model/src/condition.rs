@@ -71,7 +71,7 @@ pub struct Conditions {
     pub reason: String,
     /// Since when nothing has been wrong any more, ns since 1970; 0 while something is.
     pub well_since_ns: i64,
-    /// Only a leader of 0.4.0 reads this.
+    /// Nothing reads this, but `apply` computes it, so stored rows have it.
     may_recur: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     each: Vec<Condition>,
@@ -159,11 +159,6 @@ impl Conditions {
         } else {
             Some(self.clone())
         }
-    }
-
-    /// What servers of 0.4.0 can store.
-    pub fn for_level_6(self) -> Conditions {
-        Conditions { each: Vec::new(), ..self }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The stable codes of the errors on which callers branch.
 //!
 //! An error's text stays as Nomad words it, so the code goes into a header of the API, or into a field of a message
-//! between agents. Nomad and earlier releases send no code, and only this file knows their sentences.
+//! between agents. Nomad sends no code, and only this file knows its sentences.
 
 use serde::{Deserialize, Serialize};
 
@@ -43,25 +43,18 @@ named!(
 
 type IsSentence = fn(&str) -> bool;
 
-/// How an agent that sends no code words each error. The first match counts.
-const SENTENCES: [(ErrorCode, IsSentence); 14] = [
+/// How Nomad words each error. The first match counts.
+const SENTENCES: [(ErrorCode, IsSentence); 8] = [
     // A write is sent again after this error, so a text that only quotes it must not match.
     (ErrorCode::NoLeader, |text| text == "No cluster leader"),
-    (ErrorCode::OutcomeUnknown, |text| text.starts_with("outcome unknown")),
     (ErrorCode::PermissionDenied, |text| text == "Permission denied"),
-    (ErrorCode::PermissionDenied, |text| text.starts_with("Permission denied: attach a policy ")),
-    (ErrorCode::PermissionDenied, |text| {
-        text.starts_with("Permission denied: the group has no such service")
-    }),
-    (ErrorCode::UnknownQuery, |text| text == "this server does not support this kind of template query"),
-    (ErrorCode::WrongNodeSecret, |text| text == "node secret does not match"),
+    // The stored events of tasks that an agent of 0.5.0 has started.
     (ErrorCode::DiskNotMigrated, |text| text.starts_with("Started with empty directories")),
     (ErrorCode::AclsDisabled, |text| text.contains("ACL support disabled")),
     (ErrorCode::NoPathToNode, |text| text.contains("No path to node")),
     (ErrorCode::JobIndexConflict, |text| IndexConflict::within(text).is_some()),
     (ErrorCode::UnknownJobVersion, |text| text.contains(" version ") && text.ends_with("not found")),
     (ErrorCode::PeriodicInactive, |text| text.contains("non-tracked job")),
-    (ErrorCode::NeedsConsul, |text| text.contains("needs Consul")),
 ];
 
 impl ErrorCode {

@@ -33,6 +33,10 @@ impl FeatureLevel {
     pub const RELEASE_0_7: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program knows.
     pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_7;
+    /// The level of the previous release. This program works with no agent below it, and only replays lower levels.
+    pub const OLDEST_SERVED: FeatureLevel = FeatureLevel::RELEASE_0_6;
+    /// The release that has [`FeatureLevel::OLDEST_SERVED`].
+    pub const OLDEST_SERVED_RELEASE: &str = "0.6.0";
 
     /// Checks that this program can work with data of this level.
     ///
@@ -41,7 +45,23 @@ impl FeatureLevel {
     pub fn check_known(self) -> Result<(), UnknownLevel> {
         if self > FeatureLevel::KNOWN { Err(UnknownLevel(self)) } else { Ok(()) }
     }
+
+    /// Checks that this program can work with an agent of this level.
+    ///
+    /// # Errors
+    /// The level is below [`FeatureLevel::OLDEST_SERVED`].
+    pub fn check_served(self) -> Result<(), TooOld> {
+        if self < FeatureLevel::OLDEST_SERVED { Err(TooOld) } else { Ok(()) }
+    }
 }
+
+/// Another agent is older than the previous release. The text follows that agent's name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "runs a release before {oldest}; install {oldest} on it first",
+    oldest = FeatureLevel::OLDEST_SERVED_RELEASE
+)]
+pub struct TooOld;
 
 /// A later release wrote the data, at this level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

@@ -101,11 +101,6 @@ impl Namespace {
         self.capabilities.as_ref().and_then(|own| Named::from_name(&own.protected_by)).unwrap_or_default()
     }
 
-    /// True if it has a rule that servers before release 0.4 would drop.
-    pub fn limits_precedence(&self) -> bool {
-        self.capabilities.as_ref().is_some_and(|own| own.max_priority != 0 || !own.protected_by.is_empty())
-    }
-
     /// The optional and the required claims.
     pub fn extra_claims(&self) -> impl Iterator<Item = (&String, &String)> {
         self.optional_extra_claims.iter().chain(&self.required_extra_claims)

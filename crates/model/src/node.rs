@@ -202,11 +202,11 @@ impl Node {
         reported.map_or(FeatureLevel::FIRST, FeatureLevel)
     }
 
-    /// The longest `kill_timeout` that it grants, ns. `None` if its agent is too old to say.
+    /// The longest `kill_timeout` that it grants, ns. `None` if the attribute is no duration.
     pub fn max_kill_timeout_ns(&self) -> Option<i64> {
         match self.attributes.get(MAX_KILL_TIMEOUT_ATTRIBUTE) {
             Some(text) => crate::go_duration::parse(text).ok(),
-            None => (self.feature_level() >= FeatureLevel::RELEASE_0_4).then_some(USUAL_MAX_KILL_TIMEOUT_NS),
+            None => Some(USUAL_MAX_KILL_TIMEOUT_NS),
         }
     }
 

@@ -140,11 +140,6 @@ impl Inventory {
         parts
     }
 
-    /// What stands for the inventory of an agent that is too old to send one.
-    pub fn of_old_agent() -> Inventory {
-        Inventory { is_last: true, ..Inventory::default() }
-    }
-
     /// The version that an allocation of this part has.
     pub fn job_of(&self, alloc: &Allocation) -> Option<&Job> {
         let is_its =

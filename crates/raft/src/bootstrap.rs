@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use model::FeatureLevel;
 use openraft::errors::{InitializeError, RaftError};
 use sorting::Inserted;
 
@@ -184,6 +185,11 @@ async fn join(inner: &Inner, leader: Option<Member>) {
         let Some(leader) = next.take().filter(|_| !inner.identity.has_left()) else { return };
         let reply = if leader.id == inner.me.id {
             Ok(membership::join(inner, inner.me.clone()).await)
+        } else if let Err(too_old) = present_level(inner, &leader).check_served() {
+            if inner.may_log(leader.id) {
+                tracing::error!("this server cannot work with the leader {}, which {too_old}", leader.name);
+            }
+            return;
         } else {
             let me = inner.me.clone();
             call(&inner.peers, &leader.rpc_addr, leader.id, Method::Join, me, JOIN_LIMIT).await
@@ -202,6 +208,13 @@ async fn join(inner: &Inner, leader: Option<Member>) {
             Err(status) => tracing::debug!(leader = leader.name, %status, "the leader did not answer a join"),
         }
     }
+}
+
+/// The membership learns of a server's upgrade later than its greetings show it.
+fn present_level(inner: &Inner, server: &Member) -> FeatureLevel {
+    let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
+    let greeted = direct.map(|direct| direct.greeting.me).find(|other| other.id == server.id);
+    greeted.as_ref().unwrap_or(server).feature_level()
 }
 
 /// The leader of this cluster, if it dropped this server while it was away.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use openraft::rt::WatchReceiver;
 use tokio::time::{sleep, timeout};
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::inner::Inner;
 use crate::leadership::members_of;
@@ -42,12 +42,6 @@ pub(crate) async fn depart(inner: &Inner) -> Result<(), MemberError> {
                         call(&inner.peers, address, leader.id, Method::Depart, me, CALL_LIMIT).await;
                     match asked {
                         Ok(()) => break,
-                        Err(status) if status.code() == Code::Unimplemented => {
-                            return Err(MemberError::Unfinished(format!(
-                                "{} runs an older release",
-                                leader.name
-                            )));
-                        }
                         Err(status) => obstacle = status.message().to_owned(),
                     }
                 }

@@ -94,6 +94,9 @@ pub(crate) fn objection(inner: &Inner, agreed: &AgreedLevel, member: &Member) ->
     // Read the leadership first: once the leader has caught up, its state shows what earlier leaders raised.
     let leadership = inner.leadership.borrow().clone();
     let (known, needed) = (member.feature_level(), inner.machine.publisher.state().feature_level());
+    if let Err(too_old) = known.check_served() {
+        return Some(JoinReply::Refused { why: format!("server {} {too_old}", member.name) });
+    }
     if known < needed {
         let why = format!(
             "the cluster is at feature level {needed}, and server {} knows only level {known}; upgrade it",

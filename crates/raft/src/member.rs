@@ -41,11 +41,9 @@ impl Member {
         reported.map_or(FeatureLevel::FIRST, FeatureLevel)
     }
 
-    /// Drover's version in words. Earlier releases report that of Nomad's API.
+    /// Drover's version.
     pub fn release(&self) -> &str {
-        let reported =
-            self.version.split('+').next().filter(|_| self.feature_level() >= FeatureLevel::RELEASE_0_5);
-        reported.unwrap_or("0.4.0 or earlier")
+        self.version.split('+').next().unwrap_or_default()
     }
 
     /// The server's redundancy zone.

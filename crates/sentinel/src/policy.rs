@@ -48,11 +48,6 @@ impl Policy {
         self.imports(&[Import::Time])
     }
 
-    /// True if the policy has an import that release 0.2 lacks.
-    pub fn has_newer_imports(&self) -> bool {
-        self.imports(&[Import::Collection, Import::Lists, Import::Maps, Import::NomadVar])
-    }
-
     pub(crate) fn reads_variables(&self) -> bool {
         self.imports(&[Import::NomadVar])
     }

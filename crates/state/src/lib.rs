@@ -28,7 +28,7 @@ pub use outcome::answer::Answer;
 pub use outcome::{Outcome, Refusal};
 pub use row::load::DecodedRow;
 pub use row::{RowError, RowKey};
-pub use rules::Rule;
+use rules::Rule;
 pub use state::State;
 pub use state::csi::VOLUMES_CLASS;
 pub use state::csi::plugins::{Controller, Instances, Plugin};

@@ -9,7 +9,7 @@ use crate::State;
 
 /// Each says what holds from its level on, and what held before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Rule {
+pub(crate) enum Rule {
     /// A deployment's counters follow its allocations, and a promotion, a success, a failure and a revert are checked
     /// against those. Before, the counters only rose and decided alone.
     DeploymentsCountWhatRuns,
@@ -64,8 +64,6 @@ pub enum Rule {
     CountsAreNoRevisions,
     /// The evaluation that follows a revert has the job's priority. Before, it had that of the failed deployment.
     PrioritiesEndWithTheirVersion,
-    /// One command scales several groups, and `apply` checks the job's totals. Before, each group made a version.
-    GroupsScaleTogether,
     /// A timer that no allocation needs any more does not keep a batch job pending. Before, every open evaluation did.
     FinishedWorkAwaitsNoTimer,
     /// A dependency on a batch job reads [`State::batch_work`]. Before, it overlooked allocations that were told to stop,
@@ -86,8 +84,6 @@ pub enum Rule {
     VersionsKnowTheirOrigin,
     /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
     NodesLimitTheirWork,
-    /// The namespace of each CSI snapshot is stored. Before, nothing about snapshots was.
-    SnapshotsHaveOwners,
     /// An allocation stores its address in its own network.
     NetworkAddressesAreStored,
     /// A claim on a sticky volume stores which allocation made it, and when.
@@ -227,7 +223,6 @@ impl Rule {
             LeavingIsStored
             | CountsAreNoRevisions
             | PrioritiesEndWithTheirVersion
-            | GroupsScaleTogether
             | FinishedWorkAwaitsNoTimer
             | DependenciesSeeAllWork
             | VersionsBorrowNothing
@@ -235,7 +230,6 @@ impl Rule {
             | ObjectsNeedTheirNamespace
             | QuotasKeepTheirForm
             | RevisionsRememberSuccess
-            | SnapshotsHaveOwners
             | VersionsKnowTheirOrigin
             | VolumeClaimsKnowTheirOrigin
             | NodesShowTheirVersion
@@ -292,7 +286,7 @@ impl Rule {
 
 impl State {
     /// True once every server applies commands by this rule.
-    pub fn has_rule(&self, rule: Rule) -> bool {
+    pub(crate) fn has_rule(&self, rule: Rule) -> bool {
         self.has_level(rule.level())
     }
 

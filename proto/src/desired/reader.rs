@@ -23,9 +23,6 @@ impl Reader {
     /// Returns the whole set, unless further parts of it follow.
     pub fn read(&mut self, message: &DesiredSet) -> Result<Option<&Desired>, Malformed> {
         let id = |text: &str| text.parse::<AllocId>().map_err(|_| Malformed("ids"));
-        if !message.is_change {
-            *self = Reader::default();
-        }
         for alloc in &message.allocs {
             let wanted = DesiredAlloc {
                 alloc_modify_index: alloc.alloc_modify_index,
@@ -46,8 +43,7 @@ impl Reader {
         if message.has_more {
             return Ok(None);
         }
-        let volumes =
-            if message.volumes.is_empty() { rows::join(&self.rows) } else { decode(&message.volumes).ok() };
+        let volumes = rows::join(&self.rows);
         (self.set.index, self.set.volumes) = (message.index, volumes.ok_or(Malformed("volumes"))?);
         Ok(Some(&self.set))
     }

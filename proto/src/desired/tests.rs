@@ -51,7 +51,7 @@ fn the_agent_follows_any_sequence_of_sets() {
         seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         (seed >> 33) % bound
     };
-    let (mut writer, mut reader, mut known) = (Writer::new(true), Reader::default(), None);
+    let (mut writer, mut reader, mut known) = (Writer::default(), Reader::default(), None);
     for index in 0..1_000 {
         let mut set = Desired { index, ..Desired::default() };
         let volumes = ["a", "b"].map(|id| (VolumeKey::new("team", id), mount(below(2))));
@@ -79,7 +79,7 @@ fn what_is_shared_travels_once_and_a_change_travels_alone() {
     let (key, mut set) = (VolumeKey::new("team", "large"), Desired::default());
     let granted = Verdict::Mount(Granted { own_options: options(60_000), ..mount(60_000) });
     (0..10_000).for_each(|number| add(&mut set, number, &key, granted.clone()));
-    let (mut writer, mut reader) = (Writer::new(true), Reader::default());
+    let (mut writer, mut reader) = (Writer::default(), Reader::default());
     let (read, sizes) = carry(&mut writer, &mut reader, &set);
     assert!(read.as_ref() == Some(&set));
     assert!(
@@ -88,16 +88,4 @@ fn what_is_shared_travels_once_and_a_change_travels_alone() {
     );
     add(&mut set, 10_000, &key, granted);
     assert!(matches!(carry(&mut writer, &mut reader, &set).1[..], [..400]));
-}
-
-#[test]
-fn an_old_agent_gets_one_message_that_fits_and_the_modest_namespace_is_in_it() {
-    let (mut set, large) = (Desired::default(), Verdict::Mount(mount(60_000)));
-    (0..400).for_each(|number| add(&mut set, number, &VolumeKey::new("a", "v"), large.clone()));
-    add(&mut set, 400, &VolumeKey::new("b", "v"), large);
-    let (read, sizes) = carry(&mut Writer::new(false), &mut Reader::default(), &set);
-    assert!(matches!(sizes[..], [..crate::MESSAGE_MAX]));
-    let Desired { allocs, volumes, .. } = read.unwrap();
-    assert!(allocs == set.allocs && volumes.grants.contains(&set.volumes.grants[400]));
-    assert!(matches!(&volumes.grants[400].verdict, Verdict::Hindered(why) if why.error.contains("upgrade")));
 }

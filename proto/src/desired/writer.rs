@@ -6,7 +6,7 @@ use model::AllocId;
 use model::codec::encode;
 use model::csi::grant::rows::{self, Rows};
 
-use super::{Desired, DesiredAlloc, to_message, whole};
+use super::{Desired, DesiredAlloc, to_message};
 use crate::parts::parts;
 use crate::v1::DesiredSet;
 
@@ -16,7 +16,6 @@ const ALLOC_BYTES: usize = 64;
 /// What one session has been sent so far.
 #[derive(Default)]
 pub struct Writer {
-    takes_changes: bool,
     has_begun: bool,
     allocs: BTreeMap<AllocId, DesiredAlloc>,
     rows: Rows,
@@ -28,11 +27,6 @@ enum Change {
 }
 
 impl Writer {
-    /// `takes_changes` is what the agent has said in its hello.
-    pub fn new(takes_changes: bool) -> Self {
-        Writer { takes_changes, ..Writer::default() }
-    }
-
     /// The messages that bring the agent to `set`; none if it is there.
     pub fn write(&mut self, set: Desired) -> Vec<DesiredSet> {
         let Desired { index, allocs, volumes } = set;
@@ -40,9 +34,6 @@ impl Writer {
         let rows = replace(&mut self.rows, rows::split(&volumes));
         if std::mem::replace(&mut self.has_begun, true) && allocs.is_empty() && rows.is_empty() {
             return Vec::new();
-        }
-        if !self.takes_changes {
-            return vec![whole::message(index, &self.allocs, volumes)];
         }
         let rows = rows.iter().map(|change| Change::Volume(encode(change)));
         let changes = allocs.into_iter().map(Change::Alloc).chain(rows);

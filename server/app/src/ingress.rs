@@ -48,7 +48,6 @@ struct Site {
 struct Proxy {
     alloc: AllocId,
     node: NodeId,
-    has_keeper: bool,
 }
 
 impl Ingress<'_> {
@@ -135,11 +134,7 @@ fn proxies(state: &State) -> Vec<Proxy> {
     };
     let mut allocs = Vec::from_iter(state.allocs_of_job(&JobKey::new(NAMESPACE, PROXY_JOB)).filter(runs));
     allocs.order_by_key(|alloc| (alloc.create_index, alloc.id));
-    let proxy = |alloc: &Arc<Allocation>| Proxy {
-        alloc: alloc.id,
-        node: alloc.node_id,
-        has_keeper: model::ingress::has_keeper(&alloc.job),
-    };
+    let proxy = |alloc: &Arc<Allocation>| Proxy { alloc: alloc.id, node: alloc.node_id };
     allocs.into_iter().map(proxy).collect()
 }
 

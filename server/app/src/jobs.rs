@@ -5,7 +5,6 @@ pub(crate) mod autoscaling;
 pub mod backlog;
 pub mod dispatch;
 pub mod ids;
-pub(crate) mod levels;
 mod members;
 pub mod multiregion;
 pub mod operations;
@@ -66,7 +65,6 @@ impl Jobs<'_> {
             let again = may_repeat.then(|| request.clone());
             let Registration { job, based_on, submission, eval_priority, warnings, mistakes } =
                 self.admit_registration(caller, request, path_id, namespace).await?;
-            self.require_level_for(&job).await?;
             let key = job.key();
             if injected_faults::is_active(Bug::EnforceIndexEarly) {
                 let now = self.app.state().job(&key).map_or(0, |job| job.job_modify_index);

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use model::RootKey;
 use model::acl::Sealed;
-use model::{FeatureLevel, RootKey};
 use proto::v1::{RootKeyMaterial, RootKeyRequest};
 use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
@@ -120,9 +120,6 @@ impl Keys<'_> {
     /// Generates a key and stores it on a majority of servers. It is active at once, or from `publish_time_ns` (since
     /// 1970) on. Returns the index and the key's id. Fails on a follower.
     pub async fn rotate_key(self, publish_time_ns: Option<i64>) -> Result<(u64, String), ApiError> {
-        if publish_time_ns.is_some() {
-            self.app.servers().require_level(FeatureLevel::RELEASE_0_3, "a prepublished root key").await?;
-        }
         let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
         let made = runtime::task::spawn_blocking(move || keystore.make(&mint)).await;
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;

@@ -8,7 +8,6 @@ mod submission;
 mod variables;
 mod verdict;
 
-use model::FeatureLevel;
 use model::job::validate::Faults;
 use model::sentinel::SentinelPolicy;
 use state::Operation;
@@ -23,19 +22,12 @@ const COUNT_MAX: usize = 500;
 impl Policies<'_> {
     /// Creates or replaces a policy, and returns the index of the write.
     pub async fn put_policy(self, policy: api::sentinel::Policy) -> Result<u64, ApiError> {
-        let (policy, program) = checked(policy)?;
+        let (policy, _) = checked(policy)?;
         let others = self.app.state().sentinel_policies("").filter(|other| other.name != policy.name).count();
         if others >= COUNT_MAX {
             return Err(ApiError::BadRequest(format!(
                 "a cluster holds at most {COUNT_MAX} Sentinel policies"
             )));
-        }
-        self.app.servers().require_level(FeatureLevel::REGIONS, "a Sentinel policy").await?;
-        if program.has_newer_imports() {
-            self.app
-                .servers()
-                .require_level(FeatureLevel::RELEASE_0_3, "the import collection or nomad_var")
-                .await?;
         }
         Ok(self.app.operate(Operation::PutSentinelPolicy { policy: Box::new(policy) }).await?.index)
     }

@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use controllers::directory::{Directory, Place, Status};
-use model::FeatureLevel;
 use model::region::{Departure, RegionServer};
 use parking_lot::{Mutex, MutexGuard};
 use sorting::SliceOrder;
@@ -129,7 +128,7 @@ impl<'a> Regions<'a> {
             };
             directory.regions().filter(|region| !is_stored(region)).cloned().collect()
         };
-        for region in changed.into_iter().filter(|_| state.has_level(FeatureLevel::REGIONS)) {
+        for region in changed {
             self.app.operate(Operation::PutRegion { region: region.into() }).await?;
         }
         Ok(())

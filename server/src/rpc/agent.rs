@@ -150,10 +150,9 @@ async fn open(
         .session_signer(agent.node_id)
         .await
         .map_err(|error| Status::unavailable(format!("{error:?}")))?;
-    let owed = inventory::owed(app, &agent, &hello).await?;
+    let owed = inventory::owed(app, &agent).await?;
     let consul_is_found = app.services().uses_found_consul();
     let welcome = Welcome {
-        // Agents of 0.3.0 know only the URL.
         consul_url: if consul_is_found {
             config::USUAL_CONSUL_URL.to_owned()
         } else {
@@ -171,6 +170,7 @@ async fn open(
         answers: true,
         signs: true,
         knows_networks: true,
+        feature_level: app.options.raft.feature_level.0,
         root_keys: app.backups().root_keys_after_restore(),
         wants_inventory: owed.is_some(),
         time_ns: app.nodes().time_for_agents(),

@@ -25,7 +25,6 @@ use transport::{Peer, Role};
 
 use crate::http::HttpApp;
 use crate::http::forwarded;
-use crate::http::handlers::consul::last_known;
 use app::nodes::exec_stream::ExecStream;
 use app::requests::answer_memory::SMALL;
 use app::requests::error::ApiError;
@@ -152,11 +151,9 @@ impl PeerService {
         let request = self.admit(request.into_inner(), peer)?;
 
         let is_about_copy = request.copy_order().is_some();
-        let keeps_pieces = request.headers.contains_key(app::requests::forward::KEEPS_PIECES_HEADER);
         let answer = self.answer(request, peer).await?;
-        // Another region decodes its answer, and an old agent keeps only a whole one for an outage.
-        let is_read_whole = is_about_copy || !keeps_pieces && answer.headers.contains_key(last_known::HEADER);
-        Ok(Response::new(chunks(if is_read_whole { answer } else { streamed_if_counted(answer) })))
+        // Another region decodes its answer.
+        Ok(Response::new(chunks(if is_about_copy { answer } else { streamed_if_counted(answer) })))
     }
 
     async fn forward_upload(

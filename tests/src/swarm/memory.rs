@@ -33,6 +33,7 @@ struct Known {
     status: ClientStatus,
     tasks: Vec<String>,
     deployment: DeploymentId,
+    is_batch: bool,
     started_ns: i64,
 }
 
@@ -118,11 +119,13 @@ impl Memory {
         }
         observations.seen(alloc.id, &alloc.name, node);
         let runs = alloc.desired_status == DesiredStatus::Run && !alloc.client_status.terminal();
+        let is_batch = !self.batch_jobs.is_empty() && self.batch_jobs.contains(&job_of(alloc));
         let known = self.allocs.entry(alloc.id).or_insert_with(|| Known {
             alloc_modify_index: 0,
             status: alloc.client_status,
             tasks: alloc.resources.tasks.keys().cloned().collect(),
             deployment: DeploymentId::default(),
+            is_batch,
             started_ns: 0,
         });
         if known.alloc_modify_index >= alloc.alloc_modify_index {
@@ -143,7 +146,7 @@ impl Memory {
         if starts || moved {
             self.report(alloc.id, now_ns);
         }
-        starts && !self.batch_jobs.is_empty() && self.batch_jobs.contains(&job_of(alloc))
+        starts && is_batch
     }
 
     /// Ends an allocation's tasks.
@@ -170,7 +173,7 @@ impl Memory {
             id,
             client_status: known.status,
             task_states: known.tasks.iter().map(|name| (name.clone(), task.clone())).collect(),
-            healthy: (running && known.deployment != DeploymentId::default()).then_some(true),
+            healthy: (running && !known.is_batch).then_some(true),
             deployment_id: known.deployment,
             health_timestamp_ns: now_ns,
             modify_time_ns: now_ns,

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::codec::{decode, encode};
-use model::{AllocId, AllocUpdate, Allocation, Job};
+use model::node::FEATURE_LEVEL_ATTRIBUTE;
+use model::node::holder::Claim;
+use model::takeover::Inventory;
+use model::{AllocId, AllocUpdate, Allocation, FeatureLevel, Job, Node};
 use parking_lot::Mutex;
 use proto::v1;
 use proto::v1::agent_message::Body as FromAgent;
@@ -49,6 +52,21 @@ pub(super) async fn run(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, number:
             session.run_until_closed().await;
         }
         sleep(Duration::from_millis(PAUSE_MS / 4 + shared.mint.below(PAUSE_MS))).await;
+    }
+}
+
+/// What an agent of this release says first. All sessions of a node belong to one run of its agent.
+pub fn hello(node: &Node, secret: &str) -> v1::Hello {
+    let mut node = node.clone();
+    node.attributes.insert(FEATURE_LEVEL_ATTRIBUTE.to_owned(), FeatureLevel::KNOWN.to_string());
+    v1::Hello {
+        node_id: node.id.to_string(),
+        secret: secret.to_owned(),
+        node: encode(&node).into(),
+        claim: encode(&Claim { run: node.id.0, ..Claim::default() }).into(),
+        has_inventory: true,
+        takes_changes: true,
+        ..v1::Hello::default()
     }
 }
 
@@ -98,14 +116,7 @@ impl<'a> Session<'a> {
         let channel = channel(shared, server, number).await?;
         let hello = {
             let memory = memory.lock();
-            v1::Hello {
-                node_id: memory.node.id.to_string(),
-                secret: memory.secret.clone(),
-                node: encode(&memory.node).into(),
-                cluster_id: memory.cluster_id.clone(),
-                takes_changes: true,
-                ..v1::Hello::default()
-            }
+            v1::Hello { cluster_id: memory.cluster_id.clone(), ..hello(&memory.node, &memory.secret) }
         };
         let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);
         outgoing.try_send(message(FromAgent::Hello(hello))).ok()?;
@@ -120,6 +131,11 @@ impl<'a> Session<'a> {
             }
         });
         let (welcome, incoming) = welcomed.await.ok()??;
+        if welcome.wants_inventory {
+            // It keeps no bodies of allocations, so it goes on with what the backup has.
+            let nothing = Inventory { is_last: true, ..Inventory::default() };
+            outgoing.try_send(message(FromAgent::Inventory(encode(&nothing).into()))).ok()?;
+        }
         Counters::count(&shared.observations.counters.sessions, 1);
         memory.lock().cluster_id = welcome.cluster_id;
         Some(Session {

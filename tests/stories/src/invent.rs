@@ -8,8 +8,6 @@ mod regions;
 mod restores;
 mod volumes;
 
-use model::FeatureLevel;
-
 pub use features::Feature;
 
 use crate::random::Random;
@@ -160,28 +158,18 @@ impl Author {
         }
     }
 
-    /// Begins at the previous release's level, or at an older one that has all the story's features.
+    /// Begins at the previous release's level.
     fn add_upgrade(&mut self) {
-        let previous = FeatureLevel::KNOWN.0 - 1;
-        let needs_0_4 = [Feature::Protected, Feature::Restores, Feature::Accidents];
-        let oldest = match needs_0_4.iter().any(|feature| self.has(*feature)) {
-            true => FeatureLevel::RELEASE_0_4,
-            false => FeatureLevel::PACING,
-        };
         let at = self.random.between(0, self.lines.len() as u64) as usize;
         self.lines.insert(at, "raise".to_owned());
-        self.lines.insert(0, format!("level {}", self.random.between(oldest.0.into(), previous.into())));
+        self.lines.insert(0, "previous".to_owned());
     }
 
     fn node(&mut self) {
         self.nodes += 1;
         let mut line = format!("node n{} rack={} ports", self.nodes, self.random.between(1, 3));
-        // The agents of the first release have no rolling templates, plugins, inventories or marks.
-        let needs_new_agents =
-            [Feature::Pacing, Feature::Volumes, Feature::OwnVolumes, Feature::Restores, Feature::Accidents];
         for (applies, chance, choices) in [
             (true, 20, &[" cpu=200"][..]),
-            (!needs_new_agents.iter().any(|feature| self.has(*feature)), 12, &[" old-agent"]),
             (self.has(Feature::Volumes), 100, &[" csi"]),
             (self.has(Feature::HostVolumes), 85, &[" disk", " disk=dynamic"]),
         ] {

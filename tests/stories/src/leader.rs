@@ -70,7 +70,7 @@ impl World {
                     self.checker.moves_keep_the_budget(&self.state, allocs, self.now_ns);
                 }
                 Command::Operate { operation: Operation::AdvanceMoves { steps, .. } } => {
-                    self.checker.before_moves(&self.state, steps, &self.machines, self.now_ns);
+                    self.checker.before_moves(&self.state, steps, self.now_ns);
                 }
                 _ => {}
             }

@@ -5,7 +5,7 @@
 //! `identity.rs` list the steps. Nodes and the clock are modelled, and there is no raft.
 //!
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose first line
-//! is `level N` begins at that feature level, until the step `raise`.
+//! is `previous` begins at the feature level of the previous release, until the step `raise`.
 //!
 //! A test that expects more than the promises tells its story through a [`Script`].
 
@@ -82,9 +82,10 @@ fn steps_of(story: &str) -> Peekable<impl Iterator<Item = &str>> {
 }
 
 fn first_level<'a>(lines: &mut Peekable<impl Iterator<Item = &'a str>>) -> FeatureLevel {
-    let level =
-        lines.next_if(|line| line.starts_with("level ")).map(|line| job::number(&line["level ".len()..]));
-    level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32))
+    match lines.next_if_eq(&"previous") {
+        Some(_) => FeatureLevel::OLDEST_SERVED,
+        None => FeatureLevel::KNOWN,
+    }
 }
 
 fn play<'a>(world: &mut World, lines: impl Iterator<Item = &'a str>) -> Result<(), Breach> {

@@ -17,8 +17,6 @@ pub(crate) const HOST_VOLUME: &str = "disk";
 pub(crate) struct Machine {
     pub(crate) id: NodeId,
     pub(crate) node: Node,
-    /// The agent is of the release that judges only allocations of deployments, and each only once.
-    pub(crate) old_agent: bool,
     /// Since when it has had no contact with the servers, ns. Its tasks go on.
     pub(crate) silent_since_ns: Option<i64>,
     /// When it was last out of contact, or unknown to the servers, ns.
@@ -54,12 +52,10 @@ impl Machine {
             meta: [("rack".to_owned(), name.to_owned())].into(),
             ..Node::default()
         };
-        let mut old_agent = false;
         for word in words {
             match word.split_once('=').unwrap_or((word, "")) {
                 ("cpu", mhz) => node.resources.cpu_shares = number(mhz),
                 ("rack", rack) => drop(node.meta.insert("rack".into(), rack.into())),
-                ("old-agent", _) => old_agent = true,
                 ("ports", _) => {
                     let (mode, ip, aliases) = ("host".into(), "192.0.2.1".into(), vec!["default".into()]);
                     node.resources.networks.push(NodeNetwork { mode, ip, aliases, ..NodeNetwork::default() });
@@ -71,14 +67,11 @@ impl Machine {
                 (other, _) => panic!("no word of a node: {other}"),
             }
         }
-        if !old_agent {
-            node.attributes.insert("drover.feature_level".into(), model::FeatureLevel::KNOWN.to_string());
-        }
+        node.attributes.insert("drover.feature_level".into(), model::FeatureLevel::KNOWN.to_string());
         let processes = BTreeMap::new();
         Machine {
             id,
             node,
-            old_agent,
             silent_since_ns: None,
             last_away_ns: 0,
             dead: false,
@@ -102,7 +95,7 @@ impl Machine {
 
 impl World {
     pub(crate) fn register_machine(&mut self, at: usize) {
-        let holder = (!self.machines[at].old_agent).then(|| Box::new(self.holder_entry(at)));
+        let holder = Some(Box::new(self.holder_entry(at)));
         let (node, seed) = (Box::new(Node { holder, ..self.machines[at].node.clone() }), self.seed());
         self.apply(Command::RegisterNode { node, seed });
     }
@@ -124,7 +117,7 @@ impl World {
         }
         self.bring_volumes(at);
         let unmounted = self.mount_volumes(at, connected);
-        let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
+        let Machine { processes, node, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
         // Without its driver, the agent neither starts, ends nor sees a task. Its checks and deadlines go on.
@@ -132,7 +125,7 @@ impl World {
         for process in processes.values_mut().filter(|process| !process.ended()) {
             if !has_driver {
                 process.take_turn(self.now_ns, &node.name, false);
-                process.judge(self.now_ns, &node.name, *old_agent);
+                process.judge(self.now_ns, &node.name);
                 continue;
             }
             let lacks_secret = self.accidents.lost_secrets.contains(&process.alloc.job_id);
@@ -149,17 +142,17 @@ impl World {
             }
             process.take_turn(self.now_ns, &node.name, true);
             process.run(self.now_ns, waits, *silent_since_ns, &mut self.flaked);
-            process.judge(self.now_ns, &node.name, *old_agent);
+            process.judge(self.now_ns, &node.name);
         }
         for process in processes.values_mut() {
             process.is_end_withheld = node.withholds_end(&process.alloc);
         }
         let news = self.machines[at].processes.values().any(Process::has_news);
         if connected && news && !self.is_late() {
-            let Machine { id, processes, node, old_agent, .. } = &mut self.machines[at];
+            let Machine { id, processes, node, .. } = &mut self.machines[at];
             let changed = processes.values_mut().filter(|process| process.has_news());
             let updates: Vec<_> = changed
-                .map(|process| process.report(self.now_ns, &node.name, *old_agent))
+                .map(|process| process.report(self.now_ns, &node.name))
                 .map(|update| as_the_leader_takes(update, node, self.now_ns))
                 .collect();
             let (node_id, seed) = (*id, self.seed());

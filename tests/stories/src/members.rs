@@ -7,7 +7,7 @@
 //! | `heal` | The illnesses of `accident.rs` end, and all that is held is released. |
 
 use model::job::Excused;
-use model::{AllocId, Allocation, FeatureLevel, Job};
+use model::{AllocId, Allocation, Job};
 use state::{Command, Operation, Outcome};
 
 use crate::SECOND_NS;
@@ -21,18 +21,16 @@ impl World {
     }
 
     pub(crate) fn hold(&mut self, alloc: &Allocation, is_held: bool) {
-        if self.state.has_level(FeatureLevel::RELEASE_0_6) {
-            self.checker.asked_to_run(&alloc.job_id);
-            let operation = Operation::HoldAlloc { id: alloc.id, is_held, eval_id: self.seed().eval_id(0) };
-            if matches!(self.apply(Command::Operate { operation }), Outcome::Operated(_)) && is_held {
-                self.checker.asked_to_replace(alloc, false, self.now_ns);
-            }
+        self.checker.asked_to_run(&alloc.job_id);
+        let operation = Operation::HoldAlloc { id: alloc.id, is_held, eval_id: self.seed().eval_id(0) };
+        if matches!(self.apply(Command::Operate { operation }), Outcome::Operated(_)) && is_held {
+            self.checker.asked_to_replace(alloc, false, self.now_ns);
         }
     }
 
     pub(crate) fn proceed(&mut self, job: &Job) {
         let names = scheduler::explain::awaited_members(&self.state, job, self.now_ns);
-        if self.state.has_level(FeatureLevel::RELEASE_0_6) && !names.is_empty() {
+        if !names.is_empty() {
             self.checker.asked_to_run(&job.id);
             let excused =
                 Excused { names, seen_index: self.state.index(), until_ns: self.now_ns + 3_600 * SECOND_NS };

@@ -214,16 +214,16 @@ impl Process {
         }
     }
 
-    pub(crate) fn judge(&mut self, now_ns: i64, node: &str, old_agent: bool) {
+    pub(crate) fn judge(&mut self, now_ns: i64, node: &str) {
         let deployment = self.alloc.deployment_id;
-        let judged = !deployment.is_nil() || !old_agent && self.alloc.job.kind == JobType::Service;
+        let judged = !deployment.is_nil() || self.alloc.job.kind == JobType::Service;
         if !judged || !self.task.events.is_empty() {
             return;
         }
         if self.watched.is_none_or(|(id, _)| id != deployment) {
             (self.watched, self.healthy, self.judged_again) = (Some((deployment, now_ns)), None, false);
         }
-        if self.healthy == Some(true) && !old_agent && matches!(self.phase, Phase::Waiting(_)) {
+        if self.healthy == Some(true) && matches!(self.phase, Phase::Waiting(_)) {
             (self.watched, self.healthy, self.judged_again) = (Some((deployment, now_ns)), None, true);
         }
         let (None, Some((_, since_ns))) = (self.healthy, self.watched) else { return };
@@ -236,13 +236,13 @@ impl Process {
         }
     }
 
-    pub(crate) fn report(&mut self, now_ns: i64, node: &str, old_agent: bool) -> AllocUpdate {
+    pub(crate) fn report(&mut self, now_ns: i64, node: &str) -> AllocUpdate {
         self.unreported = self.lingers();
         self.has_told_tasks_end = self.ended();
-        self.status(now_ns, node, old_agent)
+        self.status(now_ns, node)
     }
 
-    pub(crate) fn status(&self, now_ns: i64, node: &str, old_agent: bool) -> AllocUpdate {
+    pub(crate) fn status(&self, now_ns: i64, node: &str) -> AllocUpdate {
         let client_status = match self.phase {
             Phase::Waiting(_) => ClientStatus::Pending,
             Phase::Running(_) | Phase::Stopping(_) => ClientStatus::Running,
@@ -255,7 +255,7 @@ impl Process {
         } else {
             task.events.extend_from_slice(&self.history.events);
         }
-        let has_service = old_agent || !self.alloc.job.task_groups[0].tasks[0].services.is_empty();
+        let has_service = !self.alloc.job.task_groups[0].tasks[0].services.is_empty();
         AllocUpdate {
             id: self.alloc.id,
             client_status,

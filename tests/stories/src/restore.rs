@@ -51,7 +51,7 @@ impl World {
         }
         let found = machine.processes.values().chain(machine.ended.values()).map(|process| Found {
             alloc: process.as_last_told(),
-            report: Some(process.status(self.now_ns, &machine.node.name, false)),
+            report: Some(process.status(self.now_ns, &machine.node.name)),
         });
         let (node_id, restored_index) = (machine.id, self.state.restored_index());
         let parts = Inventory::parts(found.collect(), self.storage.mounted_on(node_id), PART_BYTES);

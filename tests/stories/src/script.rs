@@ -25,12 +25,7 @@ pub struct Script {
 impl Script {
     /// A cluster with the nodes `n1`, `n2` and so on.
     pub fn start(nodes: usize) -> Script {
-        Script::at_level(FeatureLevel::KNOWN, nodes)
-    }
-
-    /// The same with a server of an older release, until the step `raise`.
-    pub fn at_level(level: FeatureLevel, nodes: usize) -> Script {
-        let mut script = Script { world: World::new(true, level) };
+        let mut script = Script { world: World::new(true, FeatureLevel::KNOWN) };
         (1..=nodes).for_each(|number| script.step(&format!("node n{number}")));
         script
     }

@@ -244,7 +244,7 @@ impl World {
                 if let Some(scaled) =
                     self.state.job(&job.key()).filter(|scaled| scaled.version > job.version && !job.stop)
                 {
-                    self.checker.note_scaled(&self.state, scaled);
+                    self.checker.note_scaled(scaled);
                 }
             }
             "start" if job.stop => self.submit(Job { stop: false, origin: None, ..job.clone() }),

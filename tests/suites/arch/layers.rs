@@ -1,5 +1,5 @@
 //! Checks that no layer of the client agent or of the server's use cases uses a higher one, and that the state asks
-//! for levels in one place.
+//! for levels in one place, and nothing else for past ones.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -90,4 +90,25 @@ fn only_the_rules_of_the_state_ask_for_a_feature_level() {
     let sources = sources();
     let asking: Vec<_> = sources.iter().filter(|path| path.starts_with(&top)).filter(asks).collect();
     assert_eq!(asking, [&top.join("rules.rs")]);
+}
+
+#[test]
+fn only_the_state_names_a_level_that_every_served_agent_has() {
+    let levels = fs::read_to_string(root().join("crates/model/src/feature_level.rs")).unwrap();
+    let constant = Regex::new(r"const (\w+): FeatureLevel = FeatureLevel\((\d+)\)").unwrap();
+    // Level 0 stands for an agent that reports none.
+    let is_past = |level: u32| (1..=model::FeatureLevel::OLDEST_SERVED.0).contains(&level);
+    let past = constant.captures_iter(&levels).filter(|found| is_past(found[2].parse().unwrap()));
+    let names = Vec::from_iter(past.map(|found| found[1].to_owned())).join("|");
+    let named = Regex::new(&format!(r"FeatureLevel::({names})\b")).unwrap();
+    let naming = sources().into_iter().filter(|path| {
+        !path.starts_with(root().join("crates/state")) && named.is_match(&fs::read_to_string(path).unwrap())
+    });
+    // The others add constraints to jobs. Without those, an unchanged job file would make a new version.
+    let allowed = [
+        "crates/model/src/feature_level.rs",
+        "crates/model/src/job/implied_constraints.rs",
+        "server/app/src/jobs/admission/agent_keys.rs",
+    ];
+    assert_eq!(BTreeSet::from_iter(naming), allowed.map(|path| root().join(path)).into());
 }

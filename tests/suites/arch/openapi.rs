@@ -46,17 +46,3 @@ fn every_type_and_field_has_a_description() {
     }
     assert!(lacking.is_empty(), "these need a comment where they are defined: {lacking:#?}");
 }
-
-/// Generated clients call their classes by these names, so a type that is renamed in Rust keeps its name with `as`.
-#[test]
-fn every_former_name_of_a_schema_is_still_an_alias() {
-    let document = document();
-    let schemas = &document["components"]["schemas"];
-    let names = fs::read_to_string(root().join("crates/api/src/openapi/former_names.txt")).unwrap();
-    for (former, _) in names.lines().map(|line| line.split_once(' ').unwrap()) {
-        assert!(
-            schemas.get(former).or(schemas.get(format!("request.{former}"))).is_some(),
-            "{former} is gone"
-        );
-    }
-}

@@ -3,9 +3,9 @@
 use std::sync::Mutex;
 
 use prost::Message;
+use proto::v1::AgentMessage;
 use proto::v1::agent_message::Body;
 use proto::v1::node_agent_client::NodeAgentClient;
-use proto::v1::{AgentMessage, Hello};
 use tests::cluster::Cluster;
 use tests::eventually::TIMEOUT;
 use tokio::runtime::Runtime;
@@ -17,14 +17,9 @@ static SERVER: Mutex<Option<(Runtime, String)>> = Mutex::new(None);
 const NODE: &str = "6f3c1c1e-0000-4000-8000-000000000001";
 
 fn hello() -> AgentMessage {
-    let node =
-        model::Node { name: "fuzz".to_owned(), datacenter: "dc1".to_owned(), ..model::Node::default() };
-    let hello = Hello {
-        node_id: NODE.to_owned(),
-        secret: "a secret of some length".to_owned(),
-        node: model::codec::encode(&node).into(),
-        ..Hello::default()
-    };
+    let (id, name, datacenter) = (NODE.parse().unwrap(), "fuzz".to_owned(), "dc1".to_owned());
+    let node = model::Node { id, name, datacenter, ..model::Node::default() };
+    let hello = tests::swarm::hello(&node, "a secret of some length");
     AgentMessage { body: Some(Body::Hello(hello)), ..AgentMessage::default() }
 }
 

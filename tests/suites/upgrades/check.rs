@@ -45,6 +45,8 @@ fn the_check_lists_each_kind_of_job_and_policy_that_would_be_affected() {
     submit(&agent, "db", "exec", services, json!({"Namespace": "shop"}));
     let file = json!({"Artifacts": [{"GetterSource": "file:///srv/a.tar"}]});
     let podman = json!({"Config": {"image": "a", "privileged": true, "volumes": ["/srv:/srv"]}});
+    let on_version = |wanted: &str| json!({"Constraints": [{"LTarget": "${attr.nomad.version}", "Operand": "version", "RTarget": wanted}]});
+    submit(&agent, "present", "exec", on_version(">= 1.10"), Value::Null);
     let cases = [
         ("file", "exec", file, "client.artifact.file_source_dirs"),
         ("vm", "qemu", Value::Null, "plugin \"qemu\""),
@@ -53,6 +55,7 @@ fn the_check_lists_each_kind_of_job_and_policy_that_would_be_affected() {
         ("role", "docker", template("http://169.254.169.254/latest"), "client.allow_cloud_metadata"),
         ("caller", "exec", template("db.service.consul:5432"), "db.service.shop.ns.consul"),
         ("scraper", "exec", template("metrics_path: /v1/metrics"), "telemetry.public_job_metrics"),
+        ("former", "exec", on_version("~> 1.10.0"), "no longer as 1.10.5"),
         ("borrower", "docker", json!({"Config": {"image": "own:1"}}), "loads from an archive"),
     ];
     submit(&agent, "loader", "docker", json!({"Config": {"image": "own:1", "load": "a.tar"}}), Value::Null);
@@ -73,7 +76,7 @@ fn the_check_lists_each_kind_of_job_and_policy_that_would_be_affected() {
         let names = |line: &str| line.contains(&format!("{id:?}:")) && line.contains(words);
         assert!(report.lines().any(names), "{id} with {words} is missing in {report}");
     }
-    for unaffected in ["plain", "raw", "db", "loader"] {
+    for unaffected in ["plain", "raw", "db", "loader", "present"] {
         assert!(!report.contains(&format!("{unaffected:?}")), "{unaffected} is in {report}");
     }
     assert!(agent.run(&["operator", "upgrade-check"]).failed(1).contains("management token"));

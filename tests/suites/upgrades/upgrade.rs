@@ -23,7 +23,7 @@ use tests::bin;
 const SERVERS: usize = 3;
 const CLIENTS: usize = 2;
 /// The level of the previous release.
-const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_6;
+const PREVIOUS: FeatureLevel = FeatureLevel::OLDEST_SERVED;
 /// Until this build has a level of its own, there is nothing that it could refuse to the previous release.
 const HAS_NEW_LEVEL: bool = FeatureLevel::KNOWN.0 > PREVIOUS.0;
 

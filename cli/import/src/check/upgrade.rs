@@ -1,4 +1,4 @@
-//! `operator upgrade-check`: what in a running cluster of the previous release relies on a default that this one closes.
+//! `operator upgrade-check`: what in a running cluster of the previous release would not work in this one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::dependents::each;
 use super::verdict::{Finding, Question, Verdict};
-use super::{AT_ONCE, closed, peers, string};
+use super::{AT_ONCE, closed, leftovers, peers, string};
 use crate::cluster::Cluster;
 use crate::{Error, Name, connect};
 
@@ -53,17 +53,42 @@ async fn check(cluster: &Cluster) -> Result<Verdict, Error> {
         verdict.count("node");
         node["HTTPAddr"] = node["Address"].clone();
     }
-    // Servers of this release have started only because they serve their peers, and do not show trusted_networks.
-    let level = string(&own["stats"]["feature_levels"]["cluster"]);
-    if level != model::FeatureLevel::KNOWN.to_string() {
-        peers::check(&own["config"], &cluster.get("/v1/agent/members", &[]).await?, &nodes, &mut verdict)
-            .await;
-    }
+    releases(cluster, &own["stats"]["feature_levels"], &nodes, &mut verdict).await?;
+    peers_unless_upgraded(&own, &cluster.get("/v1/agent/members", &[]).await?, &nodes, &mut verdict).await;
     jobs(cluster, has_acls, &mut verdict).await?;
     if has_acls {
         policies(cluster, &mut verdict).await?;
     }
     Ok(verdict)
+}
+
+/// Servers of this release have started only because they serve their peers, and do not show `trusted_networks`.
+async fn peers_unless_upgraded(own: &Value, members: &Value, nodes: &[Value], verdict: &mut Verdict) {
+    if own["stats"]["feature_levels"]["cluster"] != model::FeatureLevel::KNOWN.to_string() {
+        peers::check(&own["config"], members, nodes, verdict).await;
+    }
+}
+
+/// `levels` are those of the servers. A client agent shows none.
+async fn releases(
+    cluster: &Cluster,
+    levels: &Value,
+    nodes: &[Value],
+    verdict: &mut Verdict,
+) -> Result<(), Error> {
+    for (name, level) in levels.as_object().into_iter().flatten().filter(|(name, _)| *name != "cluster") {
+        verdict.add("server", &format!("{name:?}"), leftovers::of_agent(level));
+    }
+    let reads = nodes.iter().filter(|stub| stub["Status"] != "down").map(|stub| async {
+        cluster.find::<Value>(&format!("/v1/node/{}", path_segment(string(&stub["ID"]))), &[]).await
+    });
+    let mut reads = futures::stream::iter(reads).buffered(AT_ONCE);
+    while let Some(read) = reads.try_next().await? {
+        let Some(node) = read else { continue };
+        let found = leftovers::of_agent(&node["Attributes"][model::node::FEATURE_LEVEL_ATTRIBUTE]);
+        verdict.add("node", &format!("{:?}", string(&node["Name"])), found);
+    }
+    Ok(())
 }
 
 async fn jobs(cluster: &Cluster, has_acls: bool, verdict: &mut Verdict) -> Result<(), Error> {
@@ -82,7 +107,7 @@ async fn jobs(cluster: &Cluster, has_acls: bool, verdict: &mut Verdict) -> Resul
         let Some((name, job)) = read else { continue };
         let (found, outline) = closed::of_job(&name, &job, has_acls);
         verdict.count("job");
-        verdict.add("job", &name.to_string(), found);
+        verdict.add("job", &name.to_string(), found.into_iter().chain(leftovers::of_job(&name, &job)));
         verdict.add("job", &name.to_string(), private.get(&name).and_then(|labels| of_ports(&job, labels)));
         outlines.push(outline);
     }
@@ -159,4 +184,24 @@ async fn policies(cluster: &Cluster, verdict: &mut Verdict) -> Result<(), Error>
         );
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use model::FeatureLevel;
+    use serde_json::json;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn servers_with_public_addresses_raise_no_alarm_once_they_are_upgraded() {
+        let members =
+            json!({"Members": [{"Name": "a", "Addr": "203.0.113.1"}, {"Name": "b", "Addr": "203.0.113.2"}]});
+        for (level, status) in [(FeatureLevel::OLDEST_SERVED, 2), (FeatureLevel::KNOWN, 0)] {
+            let own = json!({"stats": {"feature_levels": {"cluster": level.to_string()}}});
+            let mut verdict = Verdict::about(Question::Upgrade);
+            peers_unless_upgraded(&own, &members, &[], &mut verdict).await;
+            assert_eq!(verdict.answer().0, status, "{verdict}");
+        }
+    }
 }

@@ -13,8 +13,8 @@ use crate::peers::consul::ledger::Ledger;
 use crate::peers::consul::{Api, Consul};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// A node without Consul serves the services of Consul's jobs too. Servers of 0.2.0 compare this with those jobs'
-/// constraints, which ask for 1.8.0 or later.
+/// A node without Consul serves the services of Consul's jobs too. Jobs and clients compare this with the
+/// versions that they need.
 const VERSION_WITHOUT_CONSUL: &str = "1.22.0";
 
 /// Gives the node the attributes that the last agent had. If it registered without them, the servers would stop the

@@ -114,7 +114,7 @@ impl Source for Data<'_> {
     }
 
     fn nodes(&self, query: &NodeQuery) -> Option<Result<serde_json::Value, String>> {
-        // This needs no server, and those of 0.4.0 do not know the question.
+        // This needs no server.
         if matches!(query, NodeQuery::MayHaveLeaf(name) if self.site.mesh_names.contains(name)) {
             return Some(Ok(true.into()));
         }

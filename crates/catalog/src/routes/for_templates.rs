@@ -1,11 +1,7 @@
-//! The result of the template function `httpsRoutes`, for a proxy of the user's own or of release 0.5.0.
+//! The result of the template function `httpsRoutes`, for a proxy of the user's own.
 
-use std::collections::BTreeSet;
-
-use model::ingress::{ACME_JOB, NAMESPACE};
-use model::{JobKey, Node};
+use model::Node;
 use serde_json::{Value, json};
-use state::State;
 
 use super::Routes;
 
@@ -13,7 +9,7 @@ impl Routes {
     /// Such a proxy knows no options. So a host with a restriction on any path has no backends.
     ///
     /// A job without instances has no service to read, and is shown only where `reads_jobs` holds for its namespace.
-    pub fn for_template(&self, state: &State, proxy: &Node, reads_jobs: &dyn Fn(&str) -> bool) -> Value {
+    pub fn for_template(&self, proxy: &Node, reads_jobs: &dyn Fn(&str) -> bool) -> Value {
         let mut routes = Vec::new();
         for (name, host) in
             self.hosts.iter().filter(|(_, host)| host.is_registered() || reads_jobs(&host.namespace))
@@ -29,20 +25,6 @@ impl Routes {
         let refusals =
             self.refusals.iter().filter(|(namespace, _)| reads_jobs(namespace)).flat_map(|(_, all)| all);
         let refusals = Value::from_iter(refusals.map(|refusal| refusal.sentence.as_str()));
-        json!({"Routes": routes, "Refusals": refusals, "Unreachable": unreachable_challenges(state, proxy)})
+        json!({"Routes": routes, "Refusals": refusals})
     }
-}
-
-/// The `ip:port` of the ACME client of 0.5.0, if that is local to another machine. Every proxy reads it from a variable.
-fn unreachable_challenges(state: &State, proxy: &Node) -> BTreeSet<String> {
-    let mut addresses = BTreeSet::new();
-    for alloc in state.allocs_of_job(&JobKey::new(NAMESPACE, ACME_JOB)) {
-        let Some(node) = state.node(alloc.node_id).filter(|node| node.machine() != proxy.machine()) else {
-            continue;
-        };
-        let is_local = |ip: &str| node.resources.networks.iter().any(|one| one.ip == ip && one.is_local());
-        let ports = alloc.resources.ports.iter().filter(|port| is_local(&port.host_ip));
-        addresses.extend(ports.map(|port| gotext::host_port(&port.host_ip, port.value)));
-    }
-    addresses
 }

@@ -62,7 +62,7 @@ fn routes(cluster: &Cluster, caller: &Node) -> Value {
     let allowed = "default".parse().unwrap();
     let rules =
         Rules { allowed: &allowed, limit: 10, sees_namespace: &|_| true, logins: &|_, _| Ok(Vec::new()) };
-    Routes::of(&cluster.state, &rules).for_template(&cluster.state, caller, &|_| true)
+    Routes::of(&cluster.state, &rules).for_template(caller, &|_| true)
 }
 
 /// How many short names and entries of Consul's API a task on this node gets.
@@ -124,18 +124,4 @@ fn an_address_on_a_default_bridge_is_local_unless_the_job_has_written_it() {
         let cluster = with_shop(node("10.0.0.1", "eth1", "10.0.0.1"), &key, address, written);
         assert_eq!(told(&cluster, &other), [expected; 2], "{address}");
     }
-}
-
-#[test]
-fn a_challenge_is_not_sent_to_another_machines_loopback() {
-    let (home, key) = (
-        node("203.0.113.1", "lo", "127.0.0.1"),
-        JobKey::new(api::ingress::NAMESPACE, api::ingress::ACME_JOB),
-    );
-    let cluster = with_shop(home.clone(), &key, "127.0.0.1", "");
-    assert_eq!(routes(&cluster, &home)["Unreachable"], json!([]));
-    assert_eq!(
-        routes(&cluster, &node("203.0.113.2", "lo", "127.0.0.1"))["Unreachable"],
-        json!(["127.0.0.1:8080"])
-    );
 }

@@ -216,7 +216,7 @@ fn a_path_that_an_application_may_read_as_a_restricted_one_is_forbidden() {
 fn a_proxy_that_knows_no_restrictions_gets_no_instance_of_a_host_with_one() {
     let mut site = Site::new();
     site.serve(&key("shop"), &["shop.test", "shop.test/admin allow=192.0.2.0/24"]);
-    let told = site.routes(10).for_template(&site.cluster.state, site.node(), &|_| true);
+    let told = site.routes(10).for_template(site.node(), &|_| true);
     assert_eq!(told["Routes"][0]["Backends"], json!([]));
 }
 

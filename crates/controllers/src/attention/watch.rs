@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::FeatureLevel;
 use model::condition::{Condition, ConditionKind, Conditions};
 use model::injected_faults::{self, Bug};
 use scheduler::explain::{Gap, PATIENCE_NS, Sign, Timer};
@@ -45,13 +44,7 @@ pub(super) struct Look {
 
 impl Watch {
     /// `signs` is `None` for a subject that is gone or has no work to do.
-    pub(super) fn look(
-        &mut self,
-        signs: Option<&[Sign<'_>]>,
-        stored: Option<&Conditions>,
-        level: FeatureLevel,
-        now: Now,
-    ) -> Look {
+    pub(super) fn look(&mut self, signs: Option<&[Sign<'_>]>, stored: Option<&Conditions>, now: Now) -> Look {
         let Some(signs) = signs else {
             self.spells.clear();
             self.shortfall = Shortfall::default();
@@ -80,11 +73,7 @@ impl Watch {
                 each.extend(in_its_good_minute(old, well_ns, now, &mut timers));
             }
         }
-        each.retain(|condition| condition.kind.needs_level() <= level);
-        let mut wanted = Conditions::of(each, stored);
-        if level < FeatureLevel::RELEASE_0_5 {
-            wanted = wanted.map(Conditions::for_level_6);
-        }
+        let wanted = Conditions::of(each, stored);
         if wanted.as_ref() == stored {
             let forgets = self.spells.values().any(|spell| spell.well_since_ns.is_some());
             timers.extend(forgets.then_some(WELL_NS));

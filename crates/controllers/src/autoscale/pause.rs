@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use model::{DeploymentStatus, Job, JobType};
-use state::{Round, Rule, State};
+use model::{Job, JobType};
+use state::{Round, State};
 
 use super::{Policy, events};
 
@@ -21,8 +21,6 @@ pub enum Pause {
     Restored,
     /// The version waits for another job, and a higher count would start nothing.
     Waiting,
-    /// A new count makes a new version, whose deployment would go on with an update that has failed.
-    UpdateFailed,
     /// A lower count could remove the allocations that still work, and a higher one would start more that do not.
     RestartFailed,
     /// A new count makes a new version, which for a batch job is new work.
@@ -40,9 +38,6 @@ impl fmt::Display for Pause {
             Pause::Deploying => f.write_str("the job has an active deployment"),
             Pause::Restored => f.write_str("the job waits after the restore of a backup"),
             Pause::Waiting => f.write_str("the job's new version waits for another job"),
-            Pause::UpdateFailed => {
-                f.write_str("the job's update has failed, and a new count would deploy it further")
-            }
             Pause::RestartFailed => f.write_str("the group's rolling restart has stopped"),
             Pause::WorkFinished => f.write_str("a new count would run finished batch work again"),
         }
@@ -69,12 +64,7 @@ impl<'a> Survey<'a> {
         let of_job = (state.awaits_nodes() || job.kept_version().is_some())
             .then_some(Pause::Restored)
             .or(is_deploying.then_some(Pause::Deploying))
-            .or(job.hold.is_some().then_some(Pause::Waiting))
-            .or_else(|| {
-                let would_deploy =
-                    !state.has_rule(Rule::ScalingKeepsFailure) && has_failed_update(state, job);
-                would_deploy.then_some(Pause::UpdateFailed)
-            });
+            .or(job.hold.is_some().then_some(Pause::Waiting));
         Survey {
             state,
             job,
@@ -118,18 +108,4 @@ fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64)
         if last.count > Some(last.previous_count) { policy.cooldown_up_ns } else { policy.cooldown_ns };
     let until_ns = last.time_ns.saturating_add(length_ns);
     (now_ns < until_ns).then_some(Pause::Cooldown { length_ns, until_ns })
-}
-
-/// True if the present version's deployment has failed and has left older allocations running. A version that only
-/// changed a count does not matter: its deployment fails when the cluster is full, and scaling down must still work.
-fn has_failed_update(state: &State, job: &Job) -> bool {
-    let key = job.key();
-    let changed_a_count = |group: &model::TaskGroup| {
-        events(state, job, &group.name).iter().any(|event| event.create_index == job.job_modify_index)
-    };
-    state
-        .latest_deployment(&key)
-        .is_some_and(|deployment| deployment.is_of(job) && deployment.status == DeploymentStatus::Failed)
-        && !job.task_groups.iter().any(changed_a_count)
-        && state.allocs_of_job(&key).any(|alloc| !alloc.terminal() && alloc.job_version != job.version)
 }

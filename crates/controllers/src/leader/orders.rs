@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::id::{DeploymentId, JobKey, NodeId, Seed};
 use model::node::{Eligibility, NodeEvent};
 use model::{Node, NodeStatus};
-use state::{Command, JobOperation, MoveSteps, Operation, Rule, State};
+use state::{Command, JobOperation, MoveSteps, Operation, State};
 
 use super::{Leader, Now};
 use crate::drain::Drains;
@@ -101,7 +101,7 @@ impl Leader {
         // A decision counts the allocations that are moving, so it has to see the last one.
         if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains(topic)) {
             let Drains { allocs, nodes, moves } = self.drainer.decide(state, now.wall_ns, MOVES_MAX);
-            let seen_index = state.has_rule(Rule::StopsShareOneBudget).then(|| state.index());
+            let seen_index = Some(state.index());
             if !allocs.is_empty() || !nodes.is_empty() {
                 let operation =
                     Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.next_seed(), seen_index };
@@ -123,7 +123,6 @@ impl Leader {
                 self.order(topic, Command::UpdateEvals { tenure, evals });
             }
         }
-        self.periodic.follow_level(state, now.wall_ns);
         for launch in self.periodic.tick(now.wall_ns, LAUNCHES_MAX) {
             let (job, launch_ns, eval_id) =
                 (launch.job.clone(), launch.launch_ns, self.next_seed().eval_id(0));

@@ -2,15 +2,15 @@
 
 use controllers::gc::{Ages, Thresholds, candidates};
 use model::id::JobKey;
-use model::{EvalStatus, Evaluation, FeatureLevel, Job, JobType, TaskGroup};
+use model::{EvalStatus, Evaluation, Job, JobType, TaskGroup};
 use state::Command;
 use test_cluster::{Cluster, Setup};
 
 const HOUR_NS: i64 = 3_600_000_000_000;
 
 /// A cluster whose clock only the test moves.
-fn at_level(level: FeatureLevel) -> Cluster {
-    Cluster::new(Setup { level, start_ns: 1, step_ns: 0, ..Setup::default() })
+fn cluster() -> Cluster {
+    Cluster::new(Setup { start_ns: 1, step_ns: 0, ..Setup::default() })
 }
 
 /// Registers a job and completes its evaluation without placing anything.
@@ -45,7 +45,7 @@ fn collect(cluster: &mut Cluster) -> usize {
 
 #[test]
 fn one_job_registered_over_and_over_stays_small() {
-    let mut cluster = at_level(FeatureLevel::KNOWN);
+    let mut cluster = cluster();
     for priority in 0..2_000 {
         register(&mut cluster, "again", JobType::Service, 1 + priority % 100);
     }
@@ -57,18 +57,16 @@ fn one_job_registered_over_and_over_stays_small() {
 
 #[test]
 fn finished_jobs_are_collected_once_they_are_old_enough_and_services_are_not() {
-    for level in [FeatureLevel::FIRST, FeatureLevel::KNOWN] {
-        let mut cluster = at_level(level);
-        register(&mut cluster, "service", JobType::Service, 50);
-        for number in 0..1_000 {
-            register(&mut cluster, &format!("job-{number}"), JobType::Batch, 50);
-        }
-        assert_eq!(collect(&mut cluster), 0, "nothing is old enough");
-        cluster.now_ns += 5 * HOUR_NS;
-        register(&mut cluster, "fresh", JobType::Batch, 50);
-        // Every evaluation but the fresh one, and the thousand jobs.
-        assert_eq!(collect(&mut cluster), 2_001);
-        assert_eq!(cluster.state.job_count(), 2);
-        assert_eq!(cluster.state.check(), Ok(()));
+    let mut cluster = cluster();
+    register(&mut cluster, "service", JobType::Service, 50);
+    for number in 0..1_000 {
+        register(&mut cluster, &format!("job-{number}"), JobType::Batch, 50);
     }
+    assert_eq!(collect(&mut cluster), 0, "nothing is old enough");
+    cluster.now_ns += 5 * HOUR_NS;
+    register(&mut cluster, "fresh", JobType::Batch, 50);
+    // Every evaluation but the fresh one, and the thousand jobs.
+    assert_eq!(collect(&mut cluster), 2_001);
+    assert_eq!(cluster.state.job_count(), 2);
+    assert_eq!(cluster.state.check(), Ok(()));
 }

@@ -7,8 +7,8 @@ use model::job::MigrateStrategy;
 use model::node::{DrainStatus, DriverInfo, Eligibility, NodeResources};
 use model::plan::PlannedStop;
 use model::{
-    AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, FeatureLevel, Job, JobType, Node,
-    NodeStatus, Plan, Task, TaskGroup, Trigger,
+    AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, Job, JobType, Node, NodeStatus, Plan,
+    Task, TaskGroup, Trigger,
 };
 use state::{Command, Event, Operation};
 use test_cluster::{Checks, Cluster, Setup};
@@ -23,8 +23,7 @@ struct Leader {
 
 impl Leader {
     fn new() -> Self {
-        let setup =
-            Setup { level: FeatureLevel::FIRST, checks: Checks::Invariants, step_ns: 0, ..Setup::default() };
+        let setup = Setup { checks: Checks::Invariants, step_ns: 0, ..Setup::default() };
         Leader { cluster: Cluster::new(setup), drainer: Drainer::default() }
     }
 

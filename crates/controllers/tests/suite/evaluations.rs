@@ -6,7 +6,7 @@ use std::sync::Arc;
 use controllers::blocked_evals::BlockedEvals;
 use controllers::eval_broker::{Delivery, EvalBroker, OVERTAKEN};
 use model::id::{EvalId, NodeId};
-use model::{EvalStatus, Evaluation, FeatureLevel, JobType};
+use model::{EvalStatus, Evaluation, JobType};
 use proptest::prelude::*;
 use state::{Command, Event};
 use test_cluster::{Cluster, Setup};
@@ -70,7 +70,7 @@ struct Leader {
 
 impl Leader {
     fn new() -> Self {
-        let setup = Setup { level: FeatureLevel::FIRST, start_ns: 0, step_ns: 0, ..Setup::default() };
+        let setup = Setup { start_ns: 0, step_ns: 0, ..Setup::default() };
         Leader {
             cluster: Cluster::new(setup),
             broker: EvalBroker::default(),

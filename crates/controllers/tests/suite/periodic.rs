@@ -2,7 +2,7 @@
 
 use controllers::periodic::{LAUNCH_AGAIN_NS, PeriodicJobs};
 use model::id::{EvalId, JobKey};
-use model::{Evaluation, FeatureLevel, Job, JobType, PeriodicConfig, TaskGroup};
+use model::{Evaluation, Job, JobType, PeriodicConfig, TaskGroup};
 use state::{Command, JobOperation, Outcome, Refusal};
 use test_cluster::{Checks, Cluster, Setup};
 use uuid::Uuid;
@@ -19,12 +19,8 @@ struct Leader {
 
 impl Leader {
     fn new() -> Self {
-        let setup = Setup {
-            level: FeatureLevel::FIRST,
-            checks: Checks::Invariants,
-            start_ns: MINUTE / 2,
-            step_ns: 0,
-        };
+        let setup =
+            Setup { checks: Checks::Invariants, start_ns: MINUTE / 2, step_ns: 0, ..Setup::default() };
         let cluster = Cluster::new(setup);
         Leader { clocks: PeriodicJobs::new(&cluster.state, cluster.now_ns), cluster, tenure: 1 }
     }
@@ -228,22 +224,17 @@ fn a_clock_that_was_behind_repeats_no_launch() {
 fn a_fixed_time_of_day_comes_once_when_the_clocks_change() {
     // Midnight in UTC on 28 March and 31 October 2027. Berlin's clocks change 60 minutes later.
     let (spring, autumn) = (1_806_192_000, 1_824_940_800);
-    let minutes = |level, spec: &str, midnight: i64| -> Vec<i64> {
+    let minutes = |spec: &str, midnight: i64| -> Vec<i64> {
         let mut leader = Leader::new();
         leader.cluster.now_ns = midnight * SECOND;
         leader.register(|block| {
             (block.spec, block.time_zone) = (Some(spec.into()), Some("Europe/Berlin".into()))
         });
-        leader.apply(Command::RaiseFeatureLevel { tenure: leader.tenure, level });
-        leader.clocks.follow_level(&leader.cluster.state, leader.cluster.now_ns);
         let launches = (1..26 * 60).flat_map(|minute| leader.run_until(midnight * SECOND + minute * MINUTE));
         launches.map(|second| (second - midnight) / 60).collect()
     };
-    let (old, new) = (FeatureLevel::RELEASE_0_3, FeatureLevel::RELEASE_0_4);
-    assert_eq!(minutes(new, "30 2 * * *", spring), [60, 1470]);
-    assert_eq!(minutes(new, "0 2 * * 0", spring), [60]);
-    assert_eq!(minutes(new, "30 2 * * *", autumn), [30, 1530]);
-    assert_eq!(minutes(new, "20,30 2 * * 0", autumn), [20, 30, 80, 90]);
-    assert_eq!(minutes(old, "30 2 * * *", spring), [1470]);
-    assert_eq!(minutes(old, "30 2 * * *", autumn), [30, 90, 1530]);
+    assert_eq!(minutes("30 2 * * *", spring), [60, 1470]);
+    assert_eq!(minutes("0 2 * * 0", spring), [60]);
+    assert_eq!(minutes("30 2 * * *", autumn), [30, 1530]);
+    assert_eq!(minutes("20,30 2 * * 0", autumn), [20, 30, 80, 90]);
 }

@@ -5,9 +5,8 @@ mod site;
 use model::alloc::SHUTTING_DOWN;
 use model::condition::ConditionKind;
 use model::job::{UpdateStrategy, VolumeRequest};
-use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job, TaskRunState, TaskState};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, Job, TaskRunState, TaskState};
 use scheduler::explain::{data_warnings, explain, job_condition, signs};
-use state::Command;
 
 use site::{Site, changed, db, key};
 
@@ -194,23 +193,6 @@ fn a_canary_is_neither_an_empty_copy_nor_a_second_writer_unasked() {
         site.run(changed(job));
         assert_eq!(site.running(), expected);
     }
-}
-
-#[test]
-fn the_new_feature_level_pins_what_runs_and_what_is_stopped() {
-    for is_stopped in [false, true] {
-        let mut site = Site::at_level(FeatureLevel::RELEASE_0_4, db(|_| {}));
-        if is_stopped {
-            site.stop(false);
-        }
-        assert_eq!(site.claims(), "");
-        site.apply(Command::RaiseFeatureLevel { tenure: 1, level: FeatureLevel::RELEASE_0_5 });
-        site.run(changed(db(|_| {})));
-        assert_eq!(site.running(), "0a");
-    }
-    let mut site = Site::at_level(FeatureLevel::RELEASE_0_4, db(|_| {}));
-    site.run(changed(db(|_| {})));
-    assert_eq!(site.running(), "0b");
 }
 
 #[test]

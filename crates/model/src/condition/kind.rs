@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::FeatureLevel;
 use crate::eval::named;
 
 named!(
@@ -300,19 +299,5 @@ impl ConditionKind {
 
     pub fn is_warning(self) -> bool {
         self.policy().urgency == Urgency::Warning
-    }
-
-    /// The feature level from which all servers can store it.
-    pub fn needs_level(self) -> FeatureLevel {
-        use ConditionKind::{DiskLost, NetworkBroken, UpstreamFails, VolumeMissing};
-        match self {
-            DiskLost | NetworkBroken | UpstreamFails | VolumeMissing => FeatureLevel::RELEASE_0_5,
-            ConditionKind::FileDamaged
-            | ConditionKind::ContainersRefused
-            | ConditionKind::Maintenance
-            | ConditionKind::LinkDown
-            | ConditionKind::OutOfMemory => FeatureLevel::RELEASE_0_6,
-            _ => FeatureLevel::RELEASE_0_4,
-        }
     }
 }

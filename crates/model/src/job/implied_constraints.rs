@@ -12,33 +12,6 @@ use crate::FeatureLevel;
 const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
 
 impl Job {
-    /// A key that servers before release 0.4 would drop, if the job has one.
-    pub fn key_of_release_0_4(&self) -> Option<&'static str> {
-        self.task_groups.iter().find_map(|group| {
-            let hands_over = group.tasks.iter().any(|task| task.pre_stop.is_some());
-            group
-                .protected
-                .then_some("protected")
-                .or(hands_over.then_some("pre_stop"))
-                .or(group.mesh_services().next().map(|_| "connect"))
-                .or(group.tasks.iter().any(|task| task.log_config.stays_on_node).then_some("logs.ship"))
-        })
-    }
-
-    /// A key that servers before release 0.5 would drop, if the job has one.
-    pub fn key_of_release_0_5(&self) -> Option<&'static str> {
-        let mut volumes = self.task_groups.iter().flat_map(|group| group.volumes.values());
-        volumes.any(|volume| volume.shared).then_some("volume.shared")
-    }
-
-    /// A key that servers before release 0.6 would drop, if the job has one.
-    pub fn key_of_release_0_6(&self) -> Option<&'static str> {
-        let has_clean_exits =
-            |group: &TaskGroup| group.restart_policy.clean_exit_is_normal || group.has_clean_exits();
-        let exits = || self.task_groups.iter().any(has_clean_exits).then_some("restart.clean_exit_is_normal");
-        self.brings_volumes().then_some("volume.create").or_else(exits)
-    }
-
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
@@ -96,6 +69,7 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     if group.tasks.iter().any(needs_identities) {
         wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.7.0-a"));
     }
+    // Every served agent meets these. Without them, an unchanged job file would make a new version.
     if group.has_rolling_templates() {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::PACING.to_string()));
     }

@@ -90,19 +90,8 @@ impl Job {
         usize::try_from(self.parameterized_job.as_ref()?.max_running?).ok().filter(|most| *most > 0)
     }
 
-    /// True if a dependency asks for `meta`, which needs [`crate::FeatureLevel::RELEASE_0_3`].
+    /// True if a dependency asks for `meta`.
     pub fn depends_on_meta(&self) -> bool {
         self.dependencies().any(|dependency| dependency.meta.is_some())
-    }
-
-    /// True if the job needs [`crate::FeatureLevel::PACING`].
-    pub fn is_paced(&self) -> bool {
-        self.forced_ns != 0
-            || self
-                .parameterized_job
-                .as_ref()
-                .is_some_and(|parameterized| parameterized.max_running.is_some())
-            || self.dependencies().next().is_some()
-            || self.task_groups.iter().any(|group| group.asks_for_surge() || group.has_rolling_templates())
     }
 }

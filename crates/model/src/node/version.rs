@@ -1,7 +1,6 @@
-//! The version of Nomad that a node reports, and its change in an upgrade from release 0.2.
+//! The version of Nomad that a node reports.
 //!
-//! A scheduler of that release stops a system job on a node whose version no longer meets the job's constraint. So an
-//! agent sends its version under another key, and the servers move it once all of them are upgraded.
+//! Agents of the releases 0.3.0 to 0.6.0 send it under another key, and so stored commands and rows have it there.
 
 use super::Node;
 use super::class::computed_class;
@@ -10,21 +9,10 @@ use super::class::computed_class;
 pub const ATTRIBUTE: &str = "nomad.version";
 /// That attribute in a constraint.
 pub const TARGET: &str = "${attr.nomad.version}";
-/// What releases up to 0.2 report.
-pub const FORMER: &str = "1.10.5";
 const DEFERRED: &str = "drover.next_nomad_version";
 
 impl Node {
-    /// The node as its agent describes it to the servers.
-    #[must_use]
-    pub fn with_version_deferred(&self) -> Node {
-        let mut node = self.clone();
-        let own = node.attributes.insert(ATTRIBUTE.to_owned(), FORMER.to_owned());
-        node.attributes.extend(own.map(|version| (DEFERRED.to_owned(), version)));
-        node
-    }
-
-    /// Undoes [`Node::with_version_deferred`]. Returns false if there was nothing to undo.
+    /// Moves the version from that other key to [`ATTRIBUTE`]. Returns false if it was not there.
     pub fn show_version(&mut self) -> bool {
         let Some(own) = self.attributes.remove(DEFERRED) else { return false };
         self.attributes.insert(ATTRIBUTE.to_owned(), own);

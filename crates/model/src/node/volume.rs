@@ -6,7 +6,7 @@ use super::Node;
 use crate::job::{Constraint, VolumeKind, VolumeRequest, own_volumes};
 use crate::shell::drover;
 use crate::wire::{Dict, List, wire};
-use crate::{AllocId, Allocation, FeatureLevel, NodeId, TaskGroup, codec};
+use crate::{AllocId, Allocation, NodeId, TaskGroup, codec};
 
 /// The plugin that every node has.
 pub const MKDIR: &str = "mkdir";
@@ -271,9 +271,7 @@ impl Node {
 
     /// A node with an unreadable record may have the volume already.
     fn can_make_volume(&self) -> bool {
-        self.feature_level() >= FeatureLevel::RELEASE_0_6
-            && self.dynamic_volumes.len() < VOLUMES_MAX
-            && self.faults.unreadable_volumes.is_empty()
+        self.dynamic_volumes.len() < VOLUMES_MAX && self.faults.unreadable_volumes.is_empty()
     }
 
     /// Claims the jobs' own volumes that the servers hear of for the first time, as they do after a restore. `before` is

@@ -42,7 +42,7 @@ pub(crate) struct Events {
     pub(crate) confirmed: Option<Instant>,
     /// It had another vote.
     pub(crate) refused: Option<Instant>,
-    /// Its own probe arrived here. Servers of 0.2 send none.
+    /// Its own probe arrived here.
     pub(crate) probed: Option<Instant>,
     /// It asked for a pre-vote.
     pub(crate) canvassed: Option<Instant>,
@@ -103,7 +103,7 @@ impl Links {
     }
 
     /// Whether `peer` can call this server, as far as its probes have shown `since` then. One that has asked for a
-    /// pre-vote after its last probe can: it may have gone back to 0.2.
+    /// pre-vote after its last probe can.
     pub(crate) fn is_reached_by(&self, peer: u64, since: Instant) -> bool {
         let Events { probed, canvassed, .. } = self.events(peer);
         let last = probed.filter(|_| probed > canvassed).map(|at| at.max(since));

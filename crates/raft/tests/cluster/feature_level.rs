@@ -9,7 +9,7 @@ use crate::server::{Server, eventually, leader, noop, settle, stop_all, three, w
 const LEVEL: FeatureLevel = FeatureLevel::KNOWN;
 
 fn older(options: &mut Options) {
-    options.feature_level = FeatureLevel::FIRST;
+    options.feature_level = FeatureLevel::OLDEST_SERVED;
 }
 
 async fn restart(server: &mut Server, edit: fn(&mut Options)) {
@@ -73,4 +73,29 @@ async fn an_older_server_cannot_join_once_the_members_have_agreed() {
     servers.push(old);
     eventually("the upgraded server votes", || voters(&servers) == 3).await;
     stop_all(&mut servers).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_that_are_more_than_one_release_apart_do_not_join_each_other() {
+    let too_old: fn(&mut Options) =
+        |options| options.feature_level = FeatureLevel(FeatureLevel::OLDEST_SERVED.0 - 1);
+    let present: fn(&mut Options) = |_| {};
+    for (of_leader, of_newcomer) in [(present, too_old), (too_old, present)] {
+        let mut servers = vec![Server::new("first", 1).await.with(of_leader)];
+        servers[0].start().await;
+        write(&servers, noop()).await;
+        let mut newcomer =
+            Server::new("newcomer", 0).await.seeds(&[servers[0].addr.clone()]).with(of_newcomer);
+        newcomer.start().await;
+        eventually("the newcomer finds the cluster", || newcomer.raft().cluster_id().is_some()).await;
+        // It asks several times a second.
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        assert_eq!((servers[0].raft().members().len(), newcomer.index()), (1, 0));
+
+        restart(&mut servers[0], older).await;
+        restart(&mut newcomer, older).await;
+        servers.push(newcomer);
+        eventually("the newcomer is a member", || servers[0].raft().members().len() == 2).await;
+        stop_all(&mut servers).await;
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::injected_faults::{self, Bug};
 use model::job::{OnUpdate, Service};
 use model::service_registration::{CheckState, Health, registration_id};
-use model::{Allocation, FeatureLevel, ServiceRegistration, TaskRunState};
+use model::{Allocation, ServiceRegistration, TaskRunState};
 use sorting::Inserted;
 use state::State;
 
@@ -71,11 +71,7 @@ pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec
             }
         };
         let Some(registration) = found else {
-            // Earlier agents do not report all services.
-            let reports_all = state
-                .node(alloc.node_id)
-                .is_some_and(|node| node.feature_level() >= FeatureLevel::RELEASE_0_3);
-            failing.extend(reports_all.then_some(FailingCheck::Unregistered(service)));
+            failing.push(FailingCheck::Unregistered(service));
             continue;
         };
         for (written, check) in service.checks.iter().zip(registration.checks()) {

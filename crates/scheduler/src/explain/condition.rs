@@ -44,7 +44,7 @@ pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
     let name = &node.name;
     // What a silent node has reported may be long over.
     let mut faults = if node.is_unreachable() {
-        vec![maintenance::of_node(state, node).unwrap_or_else(|| silence(node))]
+        vec![maintenance::of_node(node).unwrap_or_else(|| silence(node))]
     } else {
         while_connected(state, node)
     };
@@ -56,7 +56,7 @@ pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
     }
     if node.drain.is_some() {
         add(ConditionKind::Draining, format!("The allocations of client {name} are moving to others."));
-    } else if node.eligibility == Eligibility::Ineligible && maintenance::of_node(state, node).is_none()
+    } else if node.eligibility == Eligibility::Ineligible && maintenance::of_node(node).is_none()
         || node.status == NodeStatus::Initializing
         || node.is_awaited()
     {

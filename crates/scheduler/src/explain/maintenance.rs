@@ -3,7 +3,7 @@
 
 use model::condition::{ConditionKind, Fault};
 use model::shell::{Suggestion, drover};
-use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, Node};
+use model::{Allocation, ClientStatus, Job, JobType, Node};
 use state::State;
 
 use super::condition::{node_faults, silence};
@@ -13,11 +13,6 @@ use crate::stops::serves;
 
 const MAINTENANCE_NS: i64 = 3_600_000_000_000;
 
-/// Older servers cannot store the kind.
-pub(super) fn is_known(state: &State) -> bool {
-    state.has_level(FeatureLevel::RELEASE_0_6)
-}
-
 impl Sign<'_> {
     /// The same sign of something that an operator has planned. It counts only if that takes too long.
     pub(super) fn when_overdue(self) -> Self {
@@ -25,8 +20,8 @@ impl Sign<'_> {
     }
 }
 
-pub(super) fn of_node(state: &State, node: &Node) -> Option<Fault> {
-    (is_known(state) && node.is_unreachable() && node.is_under_maintenance()).then(|| Fault {
+pub(super) fn of_node(node: &Node) -> Option<Fault> {
+    (node.is_unreachable() && node.is_under_maintenance()).then(|| Fault {
         kind: ConditionKind::Maintenance,
         reason: format!(
             "Client {} was drained, and is off. When it is back, run `{}`.",
@@ -38,15 +33,14 @@ pub(super) fn of_node(state: &State, node: &Node) -> Option<Fault> {
 
 pub fn node_signs(state: &State, node: &Node) -> Vec<Sign<'static>> {
     let failures = node_faults(state, node).into_iter().filter(|fault| !fault.kind.is_warning());
-    let overdue = of_node(state, node).map(|_| sign(silence(node)).when_overdue());
+    let overdue = of_node(node).map(|_| sign(silence(node)).when_overdue());
     failures.map(sign).chain(overdue).collect()
 }
 
 /// A server is named after its agent and its region, and is expected to be away while that agent's node is drained.
 pub fn server_signs(state: &State, name: &str, faults: &[Fault]) -> Vec<Sign<'static>> {
     let agent = name.rsplit_once('.').map_or(name, |(agent, _)| agent);
-    let is_drained =
-        || is_known(state) && state.nodes().any(|node| node.name == agent && node.is_under_maintenance());
+    let is_drained = || state.nodes().any(|node| node.name == agent && node.is_under_maintenance());
     let failures = faults.iter().filter(|fault| !fault.kind.is_warning()).cloned().map(sign);
     failures
         .map(
@@ -77,10 +71,7 @@ pub(super) fn planned_gaps(state: &State, job: &Job) -> Vec<String> {
     let gap =
         |alloc: &Allocation| planned_gap(state, alloc).or_else(|| return_from_maintenance(state, alloc));
     let is_planned = |alloc: &Allocation| alloc.next_allocation.is_nil() && gap(alloc).is_some();
-    if !is_known(state)
-        || job.kind != JobType::Service
-        || !state.allocs_of_job(&job.key()).any(|alloc| is_planned(alloc))
-    {
+    if job.kind != JobType::Service || !state.allocs_of_job(&job.key()).any(|alloc| is_planned(alloc)) {
         return Vec::new();
     }
     members(state, job, &[Role::Counted]).into_iter().filter_map(|alloc| gap(alloc?)).collect()

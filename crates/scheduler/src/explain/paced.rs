@@ -1,6 +1,6 @@
 //! Says what a job waits for in its dependencies, its queue, its moves and its rounds of restarts.
 
-use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType};
+use model::{Allocation, ClientStatus, Job, JobType};
 use state::{Round, State};
 
 use super::Outlook::{Attention, Note, Passing, Stopped};
@@ -80,10 +80,7 @@ fn refused_drain(state: &State, job: &Job, alloc: &Allocation) -> Option<Notice>
     );
     let idle = stop_waits::awaited_before_shutdown(state, job, alloc);
     if idle.is_empty() {
-        return Some(Notice {
-            is_planned: maintenance::is_known(state),
-            ..Notice::new("drain", Attention, text)
-        });
+        return Some(Notice { is_planned: true, ..Notice::new("drain", Attention, text) });
     }
     let text = format!(
         "{text} Do not turn that machine off yet, because the group cannot do without another member."
@@ -151,13 +148,11 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
         live.any(|alloc| alloc.asked_move().is_some() || state.is_on_draining_node(alloc))
     });
     let unproven = state.allocs_of_job(&key).filter(|alloc| {
-        // Older agents give no verdict outside of deployments.
         !alloc.terminal()
             && alloc.verdict() != Some(true)
             && alloc.restart().judged == 0
             && alloc.next_allocation.is_nil()
             && state.alloc(alloc.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
-            && state.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
             && (alloc.verdict().is_none()
                 || Defect::of(state, alloc).is_some()
                 || !failing_checks(state, alloc).is_empty()

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use model::condition::{Clears, ConditionKind, Delay};
 use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
-    TaskGroup,
+    Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, JobType, NodeId, TaskGroup,
 };
 use state::State;
 
@@ -123,17 +122,11 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         signs.extend(failing.map(|reason| Sign::new(ConditionKind::UpstreamFails, reason)));
     }
     signs.extend(oom_kills::sign(state, job, &allocs, now_ns));
-    // Older servers cannot read the newer kind.
-    let kind = if state.has_level(FeatureLevel::RELEASE_0_5) {
-        ConditionKind::DiskLost
-    } else {
-        ConditionKind::Degraded
-    };
     let newest = live().filter_map(|alloc| Some((alloc.create_index, lost_disk(alloc)?))).max();
     signs.extend(newest.map(|(occurrence, reason)| Sign {
         patience_ns: 0,
         occurrence,
-        ..Sign::new(kind, reason)
+        ..Sign::new(ConditionKind::DiskLost, reason)
     }));
     Some(signs)
 }

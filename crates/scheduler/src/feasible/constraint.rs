@@ -5,10 +5,9 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use gotext::regexp::{self, Regex};
+use model::Node;
 use model::job::{Constraint, Operand};
 use model::node::class::UNIQUE_PREFIX;
-use model::node::version;
-use model::{Job, Node};
 use sorting::Inserted;
 
 use super::target::resolve;
@@ -69,20 +68,12 @@ impl<'a> Condition<'a> {
             return true;
         }
         self.compare(resolve(self.l_target, node), resolve(self.r_target, node))
-            || self.l_target == version::TARGET && self.holds_as_before(node)
     }
 
     /// The version of a node without a real Consul stands for Drover's own catalogue. The bound that every service
     /// implies is Nomad's, and Drover registers services in an older Consul too.
     fn ignores_consul_version(&self, node: &Node) -> bool {
         !node.attributes.contains_key("consul.sku") || (self.operand, self.r_target) == ("semver", ">= 1.8.0")
-    }
-
-    /// A node that reports 2.0 does all that it did when it reported [`version::FORMER`]. So it still meets what it met
-    /// then, and its upgrade stops no job.
-    fn holds_as_before(&self, node: &Node) -> bool {
-        node.attributes.get(version::ATTRIBUTE).is_some_and(|reported| reported.starts_with("2.0."))
-            && self.compare(Some(version::FORMER.into()), resolve(self.r_target, node))
     }
 
     fn compare(&self, left: Option<Cow<'_, str>>, right: Option<Cow<'_, str>>) -> bool {
@@ -109,21 +100,6 @@ impl<'a> Condition<'a> {
             _ => satisfies(&left, operand, &right),
         }
     }
-}
-
-/// The warning for a job with a constraint that the version of earlier releases meets, and `reported` does not.
-pub fn former_version_warning(job: &Job, reported: &str) -> Option<String> {
-    let on_version = job.all_constraints().filter(|constraint| constraint.l_target == version::TARGET);
-    let outdated = on_version.map(Condition::new).find(|condition| {
-        let meets = |version: &str| condition.compare(Some(version.into()), Some(condition.r_target.into()));
-        meets(version::FORMER) && !meets(reported)
-    })?;
-    Some(format!(
-        "The constraint \"{}\" excludes {reported}, the version that nodes report. It still holds, because earlier \
-         releases reported {}. Change or remove it.",
-        outdated.text(),
-        version::FORMER
-    ))
 }
 
 /// True for a target that is unique to a node.

@@ -6,7 +6,6 @@ use model::injected_faults::{self, Bug};
 use model::job::ReschedulePolicy;
 use model::plan::GroupTotal;
 use model::{Job, JobType};
-use state::Rule;
 
 use super::{DRAW_DEPLOYMENT, PlanBuilder};
 use crate::kind;
@@ -39,8 +38,7 @@ impl PlanBuilder<'_> {
 
     /// Ties the plan to the running deployment, and corrects that deployment's totals.
     pub(super) fn recount_deployment(&mut self, changes: &[GroupChanges], rolled_out: bool) {
-        let running = self.deployment.filter(|deployment| deployment.status.advances());
-        let Some(deployment) = running.filter(|_| self.state.has_rule(Rule::DeploymentsCountWhatRuns)) else {
+        let Some(deployment) = self.deployment.filter(|deployment| deployment.status.advances()) else {
             return;
         };
         self.plan.running_deployment = deployment.id;
@@ -51,9 +49,7 @@ impl PlanBuilder<'_> {
             let Some(group) = deployment.task_groups.get(&changes.name) else { continue };
             let desired_total = if nothing_left { group.desired_total.min(1) } else { changes.total };
             let desired_canaries = if desired_total == 0 { 0 } else { changes.canaries };
-            let starts_deadline = changes.wait.is_some()
-                && group.lacks_deadline()
-                && self.state.has_rule(Rule::StopsShareOneBudget);
+            let starts_deadline = changes.wait.is_some() && group.lacks_deadline();
             if starts_deadline
                 || (desired_total, desired_canaries) != (group.desired_total, group.desired_canaries)
             {

@@ -1,6 +1,6 @@
 //! Finds the nodes on which evicting lower-priority allocations would free enough capacity, and ranks them.
 
-use model::ingress::{self, ACME_JOB, PROXY_JOB};
+use model::ingress::{self, PROXY_JOB};
 use model::injected_faults::{self, Bug};
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
@@ -80,8 +80,7 @@ pub(super) fn victims<'a>(
 /// Every team chooses its own priorities, and the ingress serves all of them. So nothing evicts the ingress, and its proxy
 /// takes back the room of whatever was placed after it was set up.
 fn outranks(job: &Job, alloc: &Allocation) -> bool {
-    let is_ingress =
-        alloc.job.namespace == ingress::NAMESPACE && [PROXY_JOB, ACME_JOB].contains(&alloc.job.id.as_str());
+    let is_ingress = alloc.job.namespace == ingress::NAMESPACE && alloc.job.id == PROXY_JOB;
     !is_ingress
         && (alloc.job.priority + preempt::PRIORITY_GAP <= job.priority
             || ingress::is_proxy(job) && alloc.create_index > job.create_index)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use model::job::MigrateStrategy;
 use model::{AllocId, Allocation, ClientStatus, Job, JobType};
-use state::{Rule, State};
+use state::State;
 
 use super::members::{Roll, stays};
 use super::move_health::health_for_move;
@@ -37,8 +37,7 @@ pub fn next_stops<'a>(
     for chunk in allocs.chunk_by(|one, next| one.task_group == next.task_group) {
         by_group.entry(&chunk[0].task_group).or_default().extend_from_slice(chunk);
     }
-    let has_round = state.has_rule(Rule::StopsShareOneBudget) && state.has_open_round(&job.key());
-    let rounds = if has_round { state.rounds(job) } else { BTreeMap::new() };
+    let rounds = if state.has_open_round(&job.key()) { state.rounds(job) } else { BTreeMap::new() };
     let places = LazyCell::new(|| Places::at(state, job, now_ns));
     let mut next = NextStops::default();
     for (group, allocs) in by_group.iter().filter_map(|(name, allocs)| Some((job.group(name)?, allocs))) {

@@ -1,9 +1,9 @@
 //! Whether a running allocation is healthy, for a drain or a rebalancing.
 
+use model::Allocation;
 use model::injected_faults::{self, Bug};
 use model::job::{HealthCheck, MigrateStrategy};
 use model::service_registration::Health;
-use model::{Allocation, FeatureLevel};
 use state::State;
 
 /// How long after the deadline an agent's verdict may still be on its way.
@@ -25,11 +25,7 @@ pub fn health_for_move(
         return ran_enough.then_some(true);
     }
     if alloc.verdict().is_some()
-        || is_being_judged(
-            state,
-            alloc,
-            ran_ns.saturating_sub(VERDICT_DELAY_NS) >= migrate.healthy_deadline_ns,
-        )
+        || is_being_judged(alloc, ran_ns.saturating_sub(VERDICT_DELAY_NS) >= migrate.healthy_deadline_ns)
     {
         return alloc.verdict();
     }
@@ -38,14 +34,13 @@ pub fn health_for_move(
     if passing { ran_enough.then_some(true) } else { overdue.then_some(false) }
 }
 
-fn is_being_judged(state: &State, alloc: &Allocation, overdue: bool) -> bool {
+fn is_being_judged(alloc: &Allocation, overdue: bool) -> bool {
     if !alloc.deployment_id.is_nil() {
         return alloc
             .group()
             .and_then(|group| group.update.as_ref())
             .is_some_and(|update| update.health_check != HealthCheck::Manual);
     }
-    // A verdict that is overdue was given before the level rose, and dropped.
-    let level = state.node(alloc.node_id).map(|node| node.feature_level().min(state.feature_level()));
-    !overdue && level >= Some(FeatureLevel::PROMISES)
+    // An overdue verdict will not come any more.
+    !overdue
 }

@@ -1,7 +1,7 @@
 //! Lets an operator take note of a past event, so that its job needs no attention until the next one.
 
 use model::condition::{Condition, ConditionKind, Conditions, Subject};
-use model::{FeatureLevel, JobKey, JobStatus};
+use model::{JobKey, JobStatus};
 use scheduler::explain::{Sign, signs};
 use state::Operation;
 
@@ -14,9 +14,8 @@ impl Attentions<'_> {
     /// Returns the kinds that are acknowledged for the job and its children. What is still going wrong is not among them.
     ///
     /// # Errors
-    /// Fails for an unknown job, and until all servers run 0.5.0.
+    /// Fails for an unknown job.
     pub async fn acknowledge(self, key: JobKey) -> Result<Vec<ConditionKind>, ApiError> {
-        self.app.servers().require_level(FeatureLevel::RELEASE_0_5, "an acknowledgment").await?;
         let state = self.app.state();
         let job = state.job(&key).ok_or_else(|| ApiError::NotFound("job not found".to_owned()))?;
         let now_ns = self.app.clock.now_ns();
@@ -29,8 +28,6 @@ impl Attentions<'_> {
             let subject = Subject::Job(one.key());
             let stored = state.condition(&subject);
             let mut each = acknowledged(&signs, now_ns);
-            // A server of an older release could not read the command.
-            each.retain(|own| state.has_level(own.kind.needs_level()));
             if each.is_empty() {
                 continue;
             }

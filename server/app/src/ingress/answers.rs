@@ -135,8 +135,7 @@ impl Site {
 
     fn assignment(&self, state: &State, node: &Node, settings: Settings) -> Assignment {
         let proxies = proxies(state);
-        // A challenge may reach any proxy, and those of 0.5.0 would pass it to a client that is gone.
-        let may_order = !has_old_client(state) && proxies.iter().all(|proxy| proxy.has_keeper);
+        let may_order = !has_old_client(state);
         // After a failure the next node tries, since one may have no way to the CA.
         let has_turn = |failures: usize| {
             failures.checked_rem(proxies.len()).is_some_and(|at| may_order && proxies[at].node == node.id)

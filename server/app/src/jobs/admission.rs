@@ -20,7 +20,6 @@ use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, JobSubmission, Origin, Preserved};
 use model::{ErrorCode, Job, JobType};
-use scheduler::feasible::constraint::former_version_warning;
 
 use crate::Jobs;
 use crate::regions::no_path;
@@ -152,7 +151,7 @@ impl Jobs<'_> {
     /// What a new version stores about its request. Without ACLs, most requests leave nothing worth the space.
     pub(crate) fn origin(self, caller: &Caller, cause: Cause) -> Option<Box<Origin>> {
         let tells = self.app.acls_enabled() || matches!(cause, Cause::Revert | Cause::Autoscale);
-        (tells && self.app.state().has_rule(state::Rule::VersionsKnowTheirOrigin)).then(|| {
+        tells.then(|| {
             Box::new(Origin { cause, accessor_id: caller.accessor_id().to_owned(), name: caller.name() })
         })
     }
@@ -349,7 +348,6 @@ impl Jobs<'_> {
     /// A valid job's warnings that are the same for every caller.
     pub(crate) fn warnings(self, job: &Job) -> Vec<String> {
         let mut warnings = job.warnings(self.oversubscribes());
-        warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
         warnings.extend(api::ingress::warnings(job));
         warnings.extend(hosts::warnings(self.app, job));
         warnings.extend(super::ids::warning(&job.id));

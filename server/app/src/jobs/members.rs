@@ -1,8 +1,8 @@
 //! What an operator does about single members of a group: holding one stopped, and going on without some.
 
+use model::Job;
 use model::id::{AllocId, EvalId, JobKey};
 use model::job::Excused;
-use model::{FeatureLevel, Job};
 use scheduler::explain::{awaited_members, excused_members, kept_idle_members};
 use state::Operation;
 
@@ -18,9 +18,8 @@ impl Jobs<'_> {
     /// Holds an allocation stopped, or releases it. Returns the evaluation that follows, and the index.
     ///
     /// # Errors
-    /// Fails for an allocation that stands for no place of a service, and until all servers run 0.6.0.
+    /// Fails for an allocation that stands for no place of a service.
     pub async fn hold_alloc(self, id: AllocId, is_held: bool) -> Result<(EvalId, u64), ApiError> {
-        self.app.servers().require_level(FeatureLevel::RELEASE_0_6, "holding an allocation").await?;
         let eval_id = self.app.seed().eval_id(0);
         match self.app.operate(Operation::HoldAlloc { id, is_held, eval_id }).await {
             Ok(done) => Ok((eval_id, done.index)),
@@ -32,9 +31,8 @@ impl Jobs<'_> {
     /// Lets the job's paced stops go on without the members that they wait for now, and returns the names of those.
     ///
     /// # Errors
-    /// Fails for an unknown job, and until all servers run 0.6.0.
+    /// Fails for an unknown job.
     pub async fn proceed(self, key: JobKey) -> Result<Vec<String>, ApiError> {
-        self.app.servers().require_level(FeatureLevel::RELEASE_0_6, "job proceed").await?;
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let job = state.job(&key).ok_or_else(|| ApiError::NotFound("job not found".to_owned()))?;
         let mut names = awaited_members(&state, job, now_ns);

@@ -7,7 +7,7 @@ use model::job::limits::SCALING_EVENT_BYTES_MAX;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, ScalingEvent};
 use model::{DeploymentStatus, Job, JobKey, JobType, TaskGroup, Trigger};
-use state::{JobOperation, Rule, Scaling, State};
+use state::{JobOperation, Scaling, State};
 
 use super::JobWriteResult;
 use crate::Jobs;
@@ -16,7 +16,7 @@ use crate::requests::error::ApiError;
 
 /// What is to be written for one job.
 pub(crate) struct Asked {
-    /// By group. Several need [`Rule::GroupsScaleTogether`].
+    /// By group.
     pub(crate) events: BTreeMap<String, ScalingEvent>,
     pub(crate) cause: Cause,
     pub(crate) enforce_index: Option<u64>,
@@ -77,7 +77,7 @@ impl Jobs<'_> {
         let has_counts = scaling.has_counts();
         // Requests that wait for their commit would each keep an old version in memory.
         drop(job);
-        let written = self.operate_job(self.scaling_operation(scaling)).await?;
+        let written = self.operate_job(JobOperation::ScaleGroups { scaling: Box::new(scaling) }).await?;
         warnings.extend(self.app.state().job(&key).filter(|_| has_counts).and_then(|job| kept_failure(job)));
         Ok(JobWriteResult {
             mistakes: Vec::new(),
@@ -119,24 +119,6 @@ impl Jobs<'_> {
             ));
         }
         Ok(())
-    }
-
-    /// The command in the form that all servers can read.
-    fn scaling_operation(self, mut scaling: Scaling) -> JobOperation {
-        let is_early = scaling.events.len() == 1 && !self.app.state().has_rule(Rule::GroupsScaleTogether);
-        let Some((group, event)) = is_early.then(|| scaling.events.pop_first()).flatten() else {
-            return JobOperation::ScaleGroups { scaling: Box::new(scaling) };
-        };
-        let Scaling { job, enforce_index, eval, origin, .. } = scaling;
-        JobOperation::Scale {
-            job,
-            group,
-            count: event.count,
-            event,
-            enforce_index,
-            eval: Box::new(eval),
-            origin,
-        }
     }
 }
 

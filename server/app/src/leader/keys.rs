@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::root_keys::{KEYS_MAX, Step, collectable, next_step};
-use model::{FeatureLevel, RootKey};
+use model::RootKey;
 use state::{Command, Operation, Table};
 use tokio::time::{Instant, sleep};
 
@@ -41,9 +41,6 @@ async fn step(app: &Arc<App>) -> Result<Duration, ApiError> {
         Some(key) if app.keys().key(&key.id).await.is_some() => key,
         _ => return generate(app, None).await.map(|()| RETRY),
     };
-    if !app.state().has_level(FeatureLevel::RELEASE_0_3) {
-        return Ok(WAIT_MAX);
-    }
     let step = next_step(&app.state(), &active, app.options.root_keys, app.clock.now_ns());
     match step {
         Step::Wait(ns) => return Ok(Duration::from_nanos(ns.unsigned_abs()).min(WAIT_MAX)),

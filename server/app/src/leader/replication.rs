@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use api::replication::ReplicationStatus;
 use controllers::replica::{Original, Told};
-use model::FeatureLevel;
 use model::codec::{CodecError, decode};
 use proto::v1::federation_client::FederationClient;
 use proto::v1::{FollowRequest, SharedBatch};
@@ -28,8 +27,6 @@ const KEPT_EVERY: Duration = Duration::from_secs(5);
 enum ReplicationError {
     #[error("acl.replication_token is not set")]
     NoToken,
-    #[error("not all servers of this region run a release that can copy")]
-    OldServers,
     #[error("the authoritative region sends nothing: {0}")]
     Source(String),
     #[error("the authoritative region sends what this release cannot read: {0}")]
@@ -64,9 +61,6 @@ async fn follow(app: &App, region: &str) -> Result<(), ReplicationError> {
     let token = Some(&app.options.acl.replication_token).filter(|token| !token.is_empty());
     let request =
         FollowRequest { region: region.to_owned(), token: token.ok_or(ReplicationError::NoToken)?.clone() };
-    if !app.state().has_level(FeatureLevel::REGIONS) {
-        return Err(ReplicationError::OldServers);
-    }
     let call = |mut client: FederationClient<_>| {
         let request = request.clone();
         async move { client.follow(request).await }

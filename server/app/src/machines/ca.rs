@@ -105,9 +105,7 @@ impl Machines<'_> {
         for server in self.app.raft.members() {
             while crate::servers::health::ask(self.app, &server)
                 .await
-                .ok()
-                .flatten()
-                .is_some_and(|report| report.ca_pin != pin)
+                .is_ok_and(|report| report.ca_pin != pin)
             {
                 tokio::time::sleep(POLL).await;
             }

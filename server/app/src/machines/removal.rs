@@ -84,7 +84,7 @@ impl Machines<'_> {
 
     async fn can_vote(self, voter: &Member) -> bool {
         for _ in 0..PROBES {
-            if let Ok(Some(condition)) = crate::servers::health::ask(self.app, voter).await {
+            if let Ok(condition) = crate::servers::health::ask(self.app, voter).await {
                 return !condition.disk_full;
             }
         }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use api::actions::{NodeCallRequest, NodeCalled};
 use http::Method;
 use model::node::call_back::{Arrival, CallBack, PORTS_MAX};
-use model::{FeatureLevel, Node, NodeId, NodeStatus};
+use model::{Node, NodeId, NodeStatus};
 use sorting::SliceOrder;
 use state::State;
 
@@ -77,7 +77,6 @@ fn callers<'a>(state: &'a State, called: &Node, address: IpAddr) -> Vec<(&'a Arc
         (&node.datacenter, &node.node_pool) == (&called.datacenter, &called.node_pool)
             && node.machine() != called.machine()
             && node.status == NodeStatus::Ready
-            && node.feature_level() >= FeatureLevel::RELEASE_0_6
     });
     let of_family = |node: &'a Arc<Node>| {
         Some((node, shared_address(node).filter(|own| own.is_ipv4() == address.is_ipv4())?))

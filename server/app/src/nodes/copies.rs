@@ -7,7 +7,7 @@ use futures::{FutureExt, StreamExt};
 use model::node::holder::{Admission, Claim, ClaimVerdict, NEW_ID_ADVICE, NodeAgent, Pings, SERVER_PATIENCE};
 use model::{Node, NodeId};
 use proto::v1::{AgentPing, CopyRequest};
-use state::{Command, Operation, Rule};
+use state::{Command, Operation};
 use tokio::time::{Instant, sleep, timeout};
 use transport::Lane;
 use uuid::Uuid;
@@ -43,17 +43,11 @@ impl Nodes<'_> {
         let stored = || self.app.state().node(id).cloned();
         let mut node = stored();
         // `apply` refuses an entry that follows another holder than the present one, so only a refusal needs the barrier.
-        if claim.verdict(node.as_deref()) == ClaimVerdict::Copy
-            || !self.app.state().has_rule(Rule::NodesHaveOneHolder)
-        {
+        if claim.verdict(node.as_deref()) == ClaimVerdict::Copy {
             self.app.raft.read_barrier().await.map_err(|error| ClaimError::Undecided(error.to_string()))?;
             node = stored();
         }
-        let admission = match self.app.state().has_rule(Rule::NodesHaveOneHolder) {
-            true => claim.admission(node.as_deref(), self.ping_holder(claim, node.as_deref()).await),
-            false => Admission::Admitted,
-        };
-        match admission {
+        match claim.admission(node.as_deref(), self.ping_holder(claim, node.as_deref()).await) {
             Admission::Admitted => return Ok(claim.as_holder(node.as_deref(), address)),
             Admission::Undecided => {
                 let why = "a server cannot be asked whether this node has another agent";
@@ -144,7 +138,7 @@ impl Nodes<'_> {
         timeout(ANSWER_LIMIT + ASK_AGAIN, all).await.ok().flatten()
     }
 
-    /// Like [`Nodes::holder_answers`] for this server's sessions. Any answer counts, so agents of 0.3 give one too.
+    /// Like [`Nodes::holder_answers`] for this server's sessions.
     pub async fn agent_answers_here(self, node: NodeId, except: Uuid) -> bool {
         let request = AgentRequest {
             method: "GET",

@@ -67,7 +67,7 @@ struct PendingRequest {
 #[derive(Clone)]
 struct Session {
     number: u64,
-    /// The run of its agent; nil for an agent of 0.3.
+    /// The run of its agent.
     run: uuid::Uuid,
     wake: Arc<Notify>,
     signer: Option<Arc<SessionSigner>>,

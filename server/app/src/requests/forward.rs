@@ -29,8 +29,8 @@ const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
 const SMALL_BODY_MAX: usize = 64 << 10;
 /// The ends of the paths that are called like writes, but can have a large response.
 const LARGE_READS: [&str; 5] = ["/plan", "/whatif", "/jobs/statuses", "/jobs/parse", "/search/fuzzy"];
-/// Says that the sender can keep a response of Consul's API that comes in pieces. An agent of 0.4.0 needs it whole.
-pub const KEEPS_PIECES_HEADER: &str = "x-drover-keeps-pieces";
+/// Without this, a server of 0.6.0 sends a response of Consul's API whole.
+const KEEPS_PIECES_HEADER: &str = "x-drover-keeps-pieces";
 /// The address of a caller whom the first agent serves only because it has ACLs. A server without them refuses it.
 pub const VISITOR_HEADER: &str = "x-drover-visitor";
 /// The headers that are forwarded.

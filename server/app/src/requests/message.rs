@@ -251,7 +251,7 @@ impl Response {
         Response { headers, body: Body::Full(body), ..Response::empty(StatusCode::OK) }
     }
 
-    /// The code of an answer that is an error. It may come from an agent of an earlier release.
+    /// The code of an answer that is an error.
     pub fn error_code(&self) -> ErrorCode {
         let text = match &self.body {
             Body::Full(text) => str::from_utf8(text).unwrap_or_default(),

@@ -79,7 +79,6 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             app.sessions.end_all();
         }
         app.tables.publish(batches.start());
-        let mut level = batches.start().feature_level();
         app.sessions.wake_all();
         loop {
             let batch = tokio::select! {
@@ -89,10 +88,6 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             let Ok(batch) = batch else { break };
             app.tables.publish(&batch.state);
             app.events.keep(&batch);
-            if std::mem::replace(&mut level, batch.state.feature_level()) != level {
-                // Their agents can now become the holders of their nodes.
-                app.sessions.wake_all();
-            }
             for (_, event) in &batch.events {
                 match event {
                     Event::Alloc { alloc, desired_changed: true, .. } => app.sessions.wake(alloc.node_id),

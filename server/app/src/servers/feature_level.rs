@@ -25,14 +25,21 @@ impl Servers<'_> {
         if present >= level {
             return Ok(());
         }
-        let remedy = match self.app.raft.agree_on_level(level).await {
+        let is_served = present >= FeatureLevel::OLDEST_SERVED;
+        let next = if is_served { level } else { FeatureLevel::OLDEST_SERVED };
+        let remedy = match self.app.raft.agree_on_level(next).await {
             Err(LevelError::NotLeader) => return Err(CommandError::NotLeader),
             Ok(()) | Err(LevelError::Busy) => "it is about to rise, so try again".to_owned(),
             Err(servers @ (LevelError::Older(_) | LevelError::Silent(_))) => servers.to_string(),
         };
-        Err(CommandError::Refused(format!(
-            "{what} needs feature level {level}, and the cluster is at level {present}; {remedy}"
-        )))
+        let need = match is_served {
+            true => format!("{what} needs feature level {level}"),
+            false => format!(
+                "this release takes no write until every server runs {} or later",
+                FeatureLevel::OLDEST_SERVED_RELEASE
+            ),
+        };
+        Err(CommandError::Refused(format!("{need}, and the cluster is at level {present}; {remedy}")))
     }
 
     /// Refuses a command that a member could not read. Every proposal passes here until the level has risen.
@@ -42,8 +49,7 @@ impl Servers<'_> {
             return Ok(());
         }
         self.await_first_attempt().await;
-        self.require_level(command.needs_level(), "this request").await?;
-        self.check_first_release_reads(command).await
+        self.require_level(command.needs_level(), "this request").await
     }
 
     /// Waits while a new leader is about to raise the level, so that a new cluster has it before its first write.

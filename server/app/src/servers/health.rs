@@ -39,8 +39,6 @@ pub struct ProbeResult {
     /// The server's last report; all zero if it has never answered.
     pub condition: Condition,
     pub fault: Option<Fault>,
-    /// Whether the server's last answer held a report; `None` if it has never answered.
-    pub(crate) reports: Option<bool>,
     /// When the server last changed between healthy and unhealthy, ns since 1970.
     pub since_ns: i64,
     /// How far its clock is ahead of this server's.
@@ -60,8 +58,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         for (server, (answer, answered)) in servers.iter().zip(answers) {
             let mut seen = Arc::unwrap_or_clone(app.servers().seen(server.id));
             let mut fault = answer.as_ref().err().copied();
-            seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
-            if let Ok(Some(condition)) = answer {
+            if let Ok(condition) = answer {
                 let Condition { applied, last_contact_ms, disk_full, .. } = condition;
                 // With long raft timeouts or slow links, a normal gap between heartbeats would exceed the threshold.
                 let normal = app.raft.stretched(Duration::from_millis(app.options.raft.election_max_ms));
@@ -71,9 +68,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
                 fault = health::fault(server.id, &report, &before, &config);
                 reports.insert(server.id, report);
                 seen.skew.note(condition.time_ns, Now { wall_ns: app.clock.machine_ns(), ..app.now() });
-                if let Some(answered) =
-                    answered.filter(|_| condition.time_ns != 0 && server.id != app.raft.server_id())
-                {
+                if let Some(answered) = answered.filter(|_| server.id != app.raft.server_id()) {
                     seen.clock_origin_ns = Some(condition.time_ns.saturating_sub(answered.as_ns()));
                 }
                 seen.condition = condition;
@@ -104,23 +99,23 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
 }
 
 /// Also returns when the response has come, unless it took so long that it says little about the other's clock.
-async fn ask_timed(app: &App, server: &Member) -> (Result<Option<Condition>, Fault>, Option<Ticks>) {
+async fn ask_timed(app: &App, server: &Member) -> (Result<Condition, Fault>, Option<Ticks>) {
     let asked = app.clock.ticks();
     let answer = ask(app, server).await;
     (answer, Some(app.clock.ticks()).filter(|answered| answered.since(asked) < PROBE))
 }
 
-/// Probes one server. `None` if it replies without a health report.
-pub(crate) async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
+/// Probes one server.
+pub(crate) async fn ask(app: &App, server: &Member) -> Result<Condition, Fault> {
     if server.id == app.raft.server_id() {
-        return Ok(Some(app.servers().condition()));
+        return Ok(app.servers().condition());
     }
     let mut client = app.peers.client(&server.rpc_addr, Lane::Liveness).map_err(|_| Fault::Silent)?;
     let nothing = AliveBatch { server_id: app.raft.server_id(), probe: true, ..AliveBatch::default() };
     let Ok(Ok(answer)) = tokio::time::timeout(app.raft.stretched(PROBE), client.alive(nothing)).await else {
         return Err(Fault::Silent);
     };
-    Ok(answer.into_inner().condition)
+    answer.into_inner().condition.ok_or(Fault::Silent)
 }
 
 fn follower(follower: &raft::Follower) -> Follower {
@@ -185,7 +180,6 @@ impl Servers<'_> {
         let unprobed = || ProbeResult {
             condition: Condition::default(),
             fault,
-            reports: None,
             since_ns: self.app.started_ns,
             skew: ClockSkew::default(),
             clock_origin_ns: None,

@@ -1,6 +1,5 @@
 //! Creates, registers and expands CSI volumes.
 
-use model::FeatureLevel;
 use model::csi::call::{ControllerCall, Reply};
 use model::csi::{Replaced, Volume};
 use state::{Operation, VolumeChange};
@@ -28,7 +27,6 @@ impl Csi<'_> {
             return Err(ApiError::Refused(format!("validation: {}", faults.join(", "))));
         }
         known_plugin(&self.app.state(), &asked.volume.plugin_id)?;
-        self.app.servers().require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
         self.merged(asked)
     }
 

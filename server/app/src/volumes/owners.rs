@@ -4,7 +4,7 @@
 use acl::Capability::CsiWriteVolume;
 use model::csi::call::{ControllerCall, Reply, Snapshot};
 use model::csi::{Secrets, Volume};
-use state::{Operation, Rule, VolumeChange};
+use state::{Operation, VolumeChange};
 
 use super::unexpected_reply;
 use crate::Csi;
@@ -114,9 +114,7 @@ impl Csi<'_> {
         namespace: Option<&String>,
     ) -> Result<(), ApiError> {
         let state = self.app.state();
-        if !state.has_rule(Rule::SnapshotsHaveOwners)
-            || state.snapshot_owner(plugin, id).is_some() == namespace.is_some()
-        {
+        if state.snapshot_owner(plugin, id).is_some() == namespace.is_some() {
             return Ok(());
         }
         if !(1..=ID_MAX).contains(&id.len()) {

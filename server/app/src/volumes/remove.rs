@@ -8,7 +8,7 @@ use model::NodeId;
 use model::csi::call::{Call, ControllerCall, Reply};
 use model::csi::{BEING_DELETED, Secrets, Volume, VolumeKey};
 use sorting::Inserted;
-use state::{AttachmentChange, AttachmentNews, Operation, Rule, State, Table, VolumeChange, VolumeStep};
+use state::{AttachmentChange, AttachmentNews, Operation, State, Table, VolumeChange, VolumeStep};
 use tokio::time::Instant;
 
 use crate::Csi;
@@ -92,7 +92,7 @@ impl Csi<'_> {
         if !state.knows_attachments(&volume.plugin_id) {
             return refused("the servers still wait for the nodes or the controller plugin after a restore");
         }
-        if state.attachment(&volume.key(), node).is_some() || !state.has_rule(Rule::RestoresTakeOver) {
+        if state.attachment(&volume.key(), node).is_some() {
             return Ok(());
         }
         if state.takeover().is_some()

@@ -151,14 +151,11 @@ pub(crate) async fn reclaim(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
             .ok_or(ApiError::from(state::Refusal::UnknownNode))
     };
     let (node, former) = (find(id)?, find(&body.former_node_id)?);
-    app.servers().require_level(model::FeatureLevel::RELEASE_0_4, "node reclaim").await?;
     if !former.is_unreachable() {
         return Err(state::Refusal::FormerNodeIsUp.into());
     }
-    if node.is_unreachable() || node.feature_level() < model::FeatureLevel::RELEASE_0_4 {
-        return Err(ApiError::Refused(
-            "the new node has to be connected, and of release 0.4 or later".to_owned(),
-        ));
+    if node.is_unreachable() {
+        return Err(ApiError::Refused("the new node has to be connected".to_owned()));
     }
     if let Some(refusal) = super::volumes::pass_on(app, request, &former, &node).await? {
         return Ok(refusal);
@@ -170,10 +167,8 @@ pub(crate) async fn reclaim(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
 pub(crate) async fn repair(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node =
         app.state().node(NodeId(lookup::id(id, "node")?)).cloned().ok_or(state::Refusal::UnknownNode)?;
-    if node.is_unreachable() || node.feature_level() < model::FeatureLevel::RELEASE_0_6 {
-        return Err(ApiError::Refused(
-            "the node has to be connected, and of release 0.6 or later".to_owned(),
-        ));
+    if node.is_unreachable() {
+        return Err(ApiError::Refused("the node has to be connected".to_owned()));
     }
     let asked: api::actions::NodeRepairRequest =
         if request.body.is_empty() { Default::default() } else { api::json::from_slice(&request.body)? };

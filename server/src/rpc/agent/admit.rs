@@ -25,9 +25,7 @@ pub(super) struct Agent {
     /// The name and pool that the node was admitted with. It cannot change them during the session.
     pub(super) name: String,
     pub(super) node_pool: String,
-    /// False for an agent of 0.2, which needs whole desired sets.
-    pub(super) takes_changes: bool,
-    /// Its entry as the node's holder. `None` for an agent of 0.3.
+    /// Its entry as the node's holder.
     pub(super) entry: Option<Box<NodeAgent>>,
 }
 
@@ -41,11 +39,12 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<A
     let secret_hash = secret_hash(&hello.secret);
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let mut node = Node { id: node_id, secret_hash: secret_hash.clone(), holder: None, ..node };
+    // Not fatal: a server of the previous release may still take it.
+    check_release(app, &node).map_err(|reason| refuse(reason, false))?;
     // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
     check_cluster(app, &hello.cluster_id, &node).map_err(|reason| refuse(reason, false))?;
-    let claim = (!hello.claim.is_empty()).then(|| decode::<Claim>(&hello.claim)).transpose();
-    let claim = claim.map_err(|error| refuse(error.to_string(), true))?;
-    if claim.as_ref().is_some_and(|claim| claim.run.is_nil() || claim.marks.len() > MARKS_MAX) {
+    let claim: Claim = decode(&hello.claim).map_err(|error| refuse(error.to_string(), true))?;
+    if claim.run.is_nil() || claim.marks.len() > MARKS_MAX {
         return Err(refuse("the agent's marks are malformed".to_owned(), true));
     }
     // Not fatal: the agent finds a token that is placed in its directory later.
@@ -54,19 +53,15 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<A
     // The leader refuses a wrong secret.
     if known.as_ref().is_none_or(|known| known.secret_hash == secret_hash) {
         // A copy that keeps trying must not keep a lost node from being missed.
-        if known.is_some()
-            && claim.as_ref().is_none_or(|claim| claim.verdict(known.as_deref()) != ClaimVerdict::Copy)
-        {
+        if known.is_some() && claim.verdict(known.as_deref()) != ClaimVerdict::Copy {
             app.sessions.knocked(node_id);
         }
-        if let Some(claim) = &claim {
-            let judged = app.nodes().judge_claim(node_id, claim, &address(&node, peer.ip)).await;
-            let refusal = |error: ClaimError| Refused {
-                is_copy: matches!(error, ClaimError::Copy(_)),
-                ..refuse(error.to_string(), false)
-            };
-            node.holder = Some(Box::new(judged.map_err(refusal)?));
-        }
+        let judged = app.nodes().judge_claim(node_id, &claim, &address(&node, peer.ip)).await;
+        let refusal = |error: ClaimError| Refused {
+            is_copy: matches!(error, ClaimError::Copy(_)),
+            ..refuse(error.to_string(), false)
+        };
+        node.holder = Some(Box::new(judged.map_err(refusal)?));
     } else {
         app.machines().note_refusal(
             &node,
@@ -77,11 +72,16 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<A
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.nodes().register_node(node).await {
-        Ok(()) => {
-            Ok(Agent { node_id, secret_hash, name, node_pool, takes_changes: hello.takes_changes, entry })
-        }
+        Ok(()) => Ok(Agent { node_id, secret_hash, name, node_pool, entry }),
         Err(error) => Err(not_registered(&error)),
     }
+}
+
+fn check_release(app: &App, node: &Node) -> Result<(), String> {
+    node.feature_level().check_served().map_err(|too_old| {
+        app.machines().note_refusal(node, &format!("its agent {too_old}"));
+        format!("node {} {too_old}", node.name)
+    })
 }
 
 /// A member's certificate says which node it is. In other clusters a node may need a token, unless it is this server's own.

@@ -25,7 +25,7 @@ pub(super) async fn push_desired(
     found_consul: bool,
 ) -> Result<(), Status> {
     Box::pin(app.raft.read_barrier()).await.map_err(|error| Status::unavailable(error.to_string()))?;
-    let mut writer = Writer::new(agent.takes_changes);
+    let mut writer = Writer::default();
     loop {
         let woken = session_guard.wake.notified();
         let (set, traceparent) = desired(app, agent)?;
@@ -50,11 +50,9 @@ pub(super) async fn push_desired(
 fn desired(app: &App, agent: &Agent) -> Result<(Desired, String), Status> {
     let _timing = timers::DESIRED_SET.start();
     let (state, node) = (app.state(), agent.node_id);
-    // Another agent has become the node, or the session is older than the feature level. The next one finds out.
+    // Another agent has become the node. The next one finds out.
     let holder = state.node(node).and_then(|node| node.holder.as_ref()).map(|holder| holder.run);
-    if state.has_rule(state::Rule::NodesHaveOneHolder)
-        && agent.entry.as_ref().is_some_and(|own| Some(own.run) != holder)
-    {
+    if agent.entry.as_ref().is_some_and(|own| Some(own.run) != holder) {
         return Err(Status::unavailable("the agent does not hold the node"));
     }
     // The node was purged or collected, or a backup was restored. Only a new session makes it known again.

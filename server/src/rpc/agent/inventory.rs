@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use model::codec::decode;
 use model::takeover::Inventory;
+use proto::v1::AgentMessage;
 use proto::v1::agent_message::Body as FromAgent;
-use proto::v1::{AgentMessage, Hello};
 use tonic::{Status, Streaming};
 use transport::Lane;
 
@@ -15,21 +15,14 @@ use app::App;
 use app::nodes::sessions::AgentQueue;
 
 /// The index of the restore, if the agent has to send an inventory for it.
-pub(super) async fn owed(app: &App, agent: &Agent, hello: &Hello) -> Result<Option<u64>, Status> {
+pub(super) async fn owed(app: &App, agent: &Agent) -> Result<Option<u64>, Status> {
     if app.state().takeover().is_none() {
         return Ok(None);
     }
     app.raft.read_barrier().await.map_err(unavailable)?;
     let restored_index = app.state().restored_index();
     let owes = app.state().node(agent.node_id).is_some_and(|node| node.owes_inventory);
-    if owes && !hello.has_inventory {
-        tracing::warn!(
-            node = agent.name,
-            "this agent is too old to say what it runs, and stops what the backup lacks"
-        );
-        take(app, agent, restored_index, Inventory::of_old_agent()).await?;
-    }
-    Ok((owes && hello.has_inventory).then_some(restored_index))
+    Ok(owes.then_some(restored_index))
 }
 
 /// Returns when this server's state has all parts. After a failure, the agent's next session begins again.

@@ -211,7 +211,7 @@ async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), S
 async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> StatusAck {
     let _timing = timers::UPDATE_ALLOCS.start();
     let mut ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
-    // A batch of an agent of 0.2 can be too large for one command.
+    // An agent keeps its batches small, but no command may be too large whatever it sends.
     for part in proto::parts::parts(batch.updates.into_iter(), |update| update.len()) {
         match app.nodes().update_allocs(agent.node_id, &agent.secret_hash, part).await {
             Ok(index) => ack.index = index,

@@ -57,10 +57,7 @@ pub(super) fn short_names(app: &app::App, state: &State, caller: &Node, namespac
     let listing = app.short_names.of(state, namespace);
     let mut entries =
         Vec::from_iter(listing.names.entries(caller).into_iter().map(|(name, address)| ("", name, address)));
-    // An older agent would give these to every task.
-    if caller.feature_level() >= model::FeatureLevel::RELEASE_0_6 {
-        entries.extend(listing.names.own_entries(caller));
-    }
+    entries.extend(listing.names.own_entries(caller));
     let instances = entries.into_iter().map(|(job, name, address)| Instance {
         name: name.to_owned(),
         address: address.to_string(),

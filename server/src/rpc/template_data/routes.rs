@@ -43,5 +43,5 @@ fn routes(state: &State, proxy: &Node, rights: &Rights, allowed: &AllowList) -> 
     let reads_jobs = |namespace: &str| {
         is_ingress || rights.is_task_in(namespace) || rights.namespace(namespace, &[Capability::ReadJob])
     };
-    Routes::of(state, &rules).for_template(state, proxy, &reads_jobs)
+    Routes::of(state, &rules).for_template(proxy, &reads_jobs)
 }

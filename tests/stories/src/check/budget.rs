@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::alloc::Leaving;
-use model::{
-    AllocId, Allocation, ClientStatus, DeploymentStatus, FeatureLevel, Job, JobType, NodeId, Plan, TaskGroup,
-};
+use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, Job, JobType, NodeId, Plan, TaskGroup};
 use state::State;
 
 use super::{
@@ -179,9 +177,8 @@ impl Checker {
                     .filter(|other| other.version == last.version && other.alloc.task_group == group.name)
             };
             let limits = of_group().map(|other| limit(group, other.mover));
-            let is_shared = state.has_level(FeatureLevel::RELEASE_0_6);
             let moved = of_group().filter(|other| other.mover == Mover::Move).count() as i64;
-            if is_shared && of_group().count() as i64 > largest_limit(group).max(limits.max().unwrap_or(0)) {
+            if of_group().count() as i64 > largest_limit(group).max(limits.max().unwrap_or(0)) {
                 self.broken(
                     PROMISE,
                     "the movers together take more than the larger limit",

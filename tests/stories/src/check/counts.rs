@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::alloc::Leaving;
-use model::{Allocation, Deployment, DeploymentStatus, FeatureLevel, Job, JobType, Plan, TaskGroup};
+use model::{Allocation, Deployment, DeploymentStatus, Job, JobType, Plan, TaskGroup};
 use state::{Event, State};
 
 use super::{
@@ -61,7 +61,7 @@ impl Checker {
     }
 
     /// Notes that the job's present version has come from `job scale`.
-    pub(crate) fn note_scaled(&mut self, state: &State, job: &Job) {
+    pub(crate) fn note_scaled(&mut self, job: &Job) {
         let before = (job.id.clone(), job.create_index, job.version.wrapping_sub(1));
         let is_of_before = |own: &&Arc<Deployment>| {
             (&own.job_id, own.job_create_index, own.job_version) == (&before.0, before.1, before.2)
@@ -70,9 +70,7 @@ impl Checker {
         let has_failed = newest.is_some_and(|own| {
             own.status == DeploymentStatus::Failed && own.has_unhealthy() && !own.awaits_turn
         }) && !self.finality.counts.contains(&before);
-        if state.has_level(FeatureLevel::RELEASE_0_6)
-            && (has_failed || self.finality.scaled_failures.contains(&before))
-        {
+        if has_failed || self.finality.scaled_failures.contains(&before) {
             self.finality.scaled_failures.insert(version(job));
         }
     }
@@ -103,9 +101,7 @@ impl Checker {
             self.finality.reverts.insert(version(now));
             self.holds.reverted.insert(now.id.clone());
             let failed = state.job_version(&key, deployment.job_create_index, deployment.job_version);
-            if state.feature_level() >= FeatureLevel(5)
-                && failed.is_some_and(|failed| revision(failed) == revision(now))
-            {
+            if failed.is_some_and(|failed| revision(failed) == revision(now)) {
                 self.broken("CountIsNoRevision", "a new count is reverted", now.id.clone());
             }
         }

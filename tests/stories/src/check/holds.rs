@@ -96,12 +96,7 @@ pub(super) fn needless_waits(state: &State, machines: &[Machine], facts: &mut Fa
 
 fn may_count_as_met(state: &State, dependency: &Dependency) -> bool {
     let to_end = dependency.condition == DependencyCondition::Complete;
-    let unjudged = |alloc: &Allocation| {
-        let is_old = state
-            .node(alloc.node_id)
-            .is_none_or(|node| !node.attributes.contains_key("drover.feature_level"));
-        alloc.deployment_id.is_nil() && (alloc.job.kind != JobType::Service || is_old)
-    };
+    let unjudged = |alloc: &Allocation| alloc.deployment_id.is_nil() && alloc.job.kind != JobType::Service;
     fills(state, dependency, |alloc| match alloc.client_status {
         ClientStatus::Running => !to_end && verdict(alloc).unwrap_or(unjudged(alloc)),
         ClientStatus::Lost => has_succeeded(alloc),

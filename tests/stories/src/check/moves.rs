@@ -8,7 +8,6 @@ use state::{MoveSteps, State};
 use super::hangs::Facts;
 use super::{Checker, Excuse, Mover, describe, is_canary, is_healthy, is_wanted, runs, verdict};
 use crate::job::has_exclusive_volume;
-use crate::machine::Machine;
 
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -60,20 +59,9 @@ impl Checker {
     }
 
     /// Judges the drainer's steps by the state that they were made from.
-    pub(crate) fn before_moves(
-        &mut self,
-        state: &State,
-        steps: &MoveSteps,
-        machines: &[Machine],
-        now_ns: i64,
-    ) {
+    pub(crate) fn before_moves(&mut self, state: &State, steps: &MoveSteps, now_ns: i64) {
         for old in steps.finish.iter().filter_map(|id| state.alloc(*id)) {
-            let takes_over = |new: &Allocation| {
-                let is_old_agent =
-                    machines.iter().any(|machine| machine.id == new.node_id && machine.old_agent);
-                let was_judged = verdict(new).unwrap_or(is_old_agent);
-                super::serves(state, new) && was_judged
-            };
+            let takes_over = |new: &Allocation| super::serves(state, new) && verdict(new) == Some(true);
             if !namesakes(state, old).any(takes_over)
                 && !Excuse::SurgeWithoutQuota.covers(lacks_quota(state, old))
             {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::alloc::alloc_name;
-use model::{FeatureLevel, Job, JobType, Plan, Task};
+use model::{Job, JobType, Plan, Task};
 use state::State;
 
 use super::{Checker, is_canary, is_wanted};
@@ -26,13 +26,7 @@ impl Checker {
                 self.finality.jobs.get(&alloc.job_id).is_some_and(|last| same_tasks(last, &alloc.job));
             let is_newer = restored.job(&alloc.job_key()).is_some_and(|saved| is_older(saved, &alloc.job));
             let serves = self.allocs.get(&alloc.id).is_some_and(|row| is_wanted(row) && !is_canary(row));
-            if writes
-                && is_latest
-                && is_newer
-                && serves
-                && alloc.job.kind == JobType::Service
-                && restored.has_level(FeatureLevel::RELEASE_0_5)
-            {
+            if writes && is_latest && is_newer && serves && alloc.job.kind == JobType::Service {
                 ledger.entry(alloc.job_id.clone()).or_default().insert(alloc.name.clone(), alloc.job.clone());
             }
         }

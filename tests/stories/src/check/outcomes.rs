@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::job::{Dependency, DependencyCondition};
 use model::{JobStatus, JobType};
 use scheduler::explain::{self, Progress};
-use state::{Rule, State};
+use state::State;
 
 use super::hangs::Facts;
 use super::{allocs_of, has_succeeded, is_of};
@@ -23,7 +23,6 @@ pub(super) fn unreported(state: &State, facts: &mut Facts) {
         };
         if (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
             && job.hold.is_none()
-            && state.has_rule(Rule::FinishedWorkAwaitsNoTimer)
             && !state.allocs_of_job(&job.key()).any(|alloc| alloc.occupies())
             && is_over()
         {
@@ -46,9 +45,7 @@ pub(super) fn unreported(state: &State, facts: &mut Facts) {
             && groups.iter().all(|group| group.ready >= group.wanted);
         let complete =
             Dependency { job: job.id.clone(), condition: DependencyCondition::Complete, meta: None };
-        if state.has_rule(Rule::DependenciesSeeAllWork)
-            && is_done != state.unmet(&job.namespace, &complete).is_none()
-        {
+        if is_done != state.unmet(&job.namespace, &complete).is_none() {
             facts.push(("job wait and depends_on disagree about batch work that has ended", job.id.clone()));
         }
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::alloc::alloc_name;
-use model::{AllocId, Allocation, FeatureLevel, Plan};
+use model::{AllocId, Allocation, Plan};
 use state::State;
 
 use super::protected::PROMISE;
@@ -36,9 +36,8 @@ impl Checker {
     pub(super) fn note_writers(&mut self, state: &State) {
         let pinned =
             || state.allocs().filter(|alloc| is_pinned(&alloc.job.task_groups[0]) && is_wanted(alloc));
-        for alloc in pinned().filter(|_| state.has_level(FeatureLevel::RELEASE_0_5) && !state.awaits_nodes())
-        {
-            // Two of one name come from a release, an older level or a restore, and either may stay.
+        for alloc in pinned().filter(|_| !state.awaits_nodes()) {
+            // Two of one name come from a release or a restore, and either may stay.
             if pinned().any(|other| other.name == alloc.name && other.node_id != alloc.node_id) {
                 self.pins.writers.remove(&alloc.name);
             } else if runs(state, alloc) && !is_canary(alloc) {

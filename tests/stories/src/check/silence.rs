@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::condition::ConditionKind;
-use model::{DeploymentStatus, FeatureLevel, Job, JobType, TaskGroup};
+use model::{DeploymentStatus, Job, JobType, TaskGroup};
 use scheduler::explain::{Health, job_condition, node_condition};
 use state::State;
 
@@ -37,9 +37,6 @@ impl Checker {
         accidents: &Accidents,
         now_ns: i64,
     ) {
-        if !state.has_level(FeatureLevel::RELEASE_0_4) {
-            return;
-        }
         if self.silence.tenure.0 != state.tenure() {
             self.silence.tenure = (state.tenure(), now_ns);
         }

@@ -11,7 +11,7 @@ pub enum Feature {
     Volumes,
     /// A host volume of the same name on most nodes, or a sticky disk.
     HostVolumes,
-    /// Two jobs that bring volumes of the same names. No earlier release has those.
+    /// Two jobs that bring volumes of the same names.
     OwnVolumes,
     /// A protected group.
     Protected,
@@ -21,7 +21,7 @@ pub enum Feature {
     Accidents,
     /// Allocations that stop serving between any two steps, or that an operator holds.
     Illnesses,
-    /// A beginning at the feature level of an earlier release.
+    /// A beginning at the feature level of the previous release.
     Upgrade,
     /// Several regions. Such a story is about their rollouts, and has none of the other features.
     Regions,
@@ -50,8 +50,7 @@ pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Fe
     let mut features = Vec::from_iter(drawn.map(|(feature, _)| feature));
     // A stream of its own leaves the stories of the other seeds as they are.
     let is_drawn = Random::new(!seed).percent(CHANCE_OF_OWN_VOLUMES) && forced.is_empty();
-    if forced.contains(&Feature::OwnVolumes) || is_drawn && !features.contains(&Feature::Upgrade) {
-        features.retain(|feature| *feature != Feature::Upgrade);
+    if forced.contains(&Feature::OwnVolumes) || is_drawn {
         features.push(Feature::OwnVolumes);
     }
     if forced.contains(&Feature::Illnesses)

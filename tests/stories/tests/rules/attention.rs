@@ -237,18 +237,6 @@ fn further_kills_in_a_crash_loop_are_one_condition_that_does_not_begin_again() {
 }
 
 #[test]
-fn a_dead_link_and_a_kill_for_memory_are_stored_only_when_all_servers_know_them() {
-    let mut story = Script::at_level(model::FeatureLevel::RELEASE_0_5, 1);
-    story.deploy("api");
-    story.steps("oom api 0, unplug n1, wait 100");
-    let link = |story: &Script| story.node_conditions("n1").map(|all| (all.kind, all.since_ns > 0));
-    assert_eq!((story.see("api").condition, link(&story)), (None, Some((ConditionKind::LinkDown, false))));
-    story.steps("raise, wait 5");
-    until(&mut story, "api", ConditionKind::OutOfMemory);
-    assert_eq!(link(&story), Some((ConditionKind::LinkDown, true)));
-}
-
-#[test]
 fn short_faults_in_a_row_add_up_unless_they_are_the_churn_of_a_large_job() {
     for (places, seconds, is_recorded) in [(3, 16, true), (11, 3, false)] {
         let mut story = with_ports();

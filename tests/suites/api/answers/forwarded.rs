@@ -1,4 +1,4 @@
-//! A large answer reaches another agent in pieces, which stay counted, unless that agent needs it whole.
+//! A large answer reaches another agent in pieces, which stay counted, unless another region decodes it.
 
 use proto::v1::HttpRequest;
 use proto::v1::server_client::ServerClient;
@@ -12,7 +12,7 @@ use tests::bin;
 /// More than a server sends without counting it.
 const LARGE: usize = 100_000;
 
-/// As a region of 0.3.0 sends it.
+/// As another region sends it.
 #[derive(serde::Serialize)]
 enum CopyOrder {
     Check { as_new: bool },
@@ -32,7 +32,7 @@ async fn comes_whole(cluster: &Cluster, request: HttpRequest) -> bool {
 }
 
 #[tokio::test]
-async fn only_another_region_and_an_old_agent_get_a_large_answer_whole() {
+async fn only_another_region_gets_a_large_answer_whole() {
     let cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 0).await.unwrap();
     let servers = vec![cluster.rpc_listens(0).to_string()];
     let adjust = |_, node: &mut model::Node| drop(node.meta.insert("text".into(), "x".repeat(LARGE)));
@@ -52,12 +52,7 @@ async fn only_another_region_and_an_old_agent_get_a_large_answer_whole() {
         copy_order: model::codec::encode(&CopyOrder::Check { as_new: false }).into(),
         ..get("/v1/job/web/plan")
     };
-    assert!(comes_whole(&cluster, plan).await, "a region of 0.3.0 reads no pieces");
-    assert!(
-        comes_whole(&cluster, get("/v1/consul/v1/catalog/nodes")).await,
-        "an agent of 0.4.0 keeps no pieces"
-    );
-    let headers = vec![proto::v1::Header { name: "x-drover-keeps-pieces".into(), value: "true".into() }];
-    assert!(!comes_whole(&cluster, HttpRequest { headers, ..get("/v1/consul/v1/catalog/nodes") }).await);
+    assert!(comes_whole(&cluster, plan).await);
+    assert!(!comes_whole(&cluster, get("/v1/consul/v1/catalog/nodes")).await);
     assert!(!comes_whole(&cluster, get(&format!("/v1/node/{}", swarm.node(0)))).await);
 }

@@ -1,9 +1,7 @@
-//! Drover answers as Nomad 2.0, and that stops no job of an earlier release.
+//! Drover answers as Nomad 2.0.
 
 use model::node::version;
-use model::{FeatureLevel, Node};
 use serde_json::{Value, json};
-use state::{Command, Envelope, Seed, State};
 
 use super::{accepted, job, refused};
 use crate::setups::agent::{Agent, eventually};
@@ -15,20 +13,20 @@ fn constrained(id: &str, attribute: &str, wanted: &str) -> Value {
 }
 
 #[test]
-fn an_agent_answers_as_nomad_2_and_still_meets_the_former_version() {
+fn an_agent_answers_as_nomad_2_and_meets_no_constraint_on_another_version() {
     let agent = Agent::with_node(&["-dev"], "");
     assert_eq!(agent.get("/v1/nodes")[0]["Version"], "2.0.5");
-    for (id, wanted, warns) in [("old", "~> 1.10.0", true), ("new", ">= 2.0", false)] {
-        let mut job = constrained(id, version::TARGET, wanted);
-        let check = json!({ "Type": "tcp", "Interval": "1s", "Timeout": "1s" });
-        let group = &mut job["Job"]["TaskGroups"][0];
-        group["Networks"] = json!([{ "DynamicPorts": [{ "Label": "p" }] }]);
-        group["Services"] = json!([{ "Name": id, "Provider": "nomad", "PortLabel": "p", "Checks": [check] }]);
-        assert_eq!(accepted(&agent, "/v1/jobs", &job).contains("excludes 2.0.5"), warns);
-        agent.output(id, 1);
+    let mut job = constrained("new", version::TARGET, ">= 2.0");
+    let check = json!({ "Type": "tcp", "Interval": "1s", "Timeout": "1s" });
+    let group = &mut job["Job"]["TaskGroups"][0];
+    group["Networks"] = json!([{ "DynamicPorts": [{ "Label": "p" }] }]);
+    group["Services"] = json!([{ "Name": "new", "Provider": "nomad", "PortLabel": "p", "Checks": [check] }]);
+    accepted(&agent, "/v1/jobs", &job);
+    agent.output("new", 1);
+    for (wanted, is_placed) in [("~> 2.0", true), ("~> 1.10.0", false), ("< 2.0", false)] {
+        let plan = accepted(&agent, "/v1/job/other/plan", &constrained("other", version::TARGET, wanted));
+        assert_eq!(plan.contains("\"Place\":1"), is_placed, "{wanted}: {plan}");
     }
-    let plan = accepted(&agent, "/v1/job/older/plan", &constrained("older", version::TARGET, "< 1.10"));
-    assert!(!plan.contains("\"Place\":1") && !plan.contains("excludes"), "{plan}");
 
     let path =
         format!("/v1/client/allocation/{}/checks", agent.get("/v1/allocations")[0]["ID"].as_str().unwrap());
@@ -43,22 +41,4 @@ fn an_agent_answers_as_nomad_2_and_still_meets_the_former_version() {
     refused(&agent, "/v1/jobs", &typo, "attribute \"$attr.nomad.version\" is missing an opening brace");
     let stored = api::json::from_value::<api::job::Job>(&typo["Job"]).unwrap().into_model().unwrap();
     assert!(stored.validate().is_ok() && stored.missing_braces(Some(&stored)).is_empty());
-}
-
-#[test]
-fn a_node_shows_its_version_once_every_server_is_upgraded() {
-    let mut state = State::new();
-    let mut shown_after = |command| {
-        drop(state.apply(Envelope { trace: String::new(), now_ns: 1, command }));
-        state.nodes().next().map(|node| node.attributes[version::ATTRIBUTE].clone()).unwrap_or_default()
-    };
-    let node = Node { attributes: [(version::ATTRIBUTE.into(), "2.0.5".into())].into(), ..Node::default() };
-    let register =
-        Command::RegisterNode { node: node.with_version_deferred().into(), seed: Seed(uuid::Uuid::nil()) };
-    let raise = |level| Command::RaiseFeatureLevel { tenure: 1, level };
-    shown_after(Command::BeginTenure { tenure: 1 });
-    shown_after(raise(FeatureLevel::PACING));
-    assert_eq!(shown_after(register.clone()), version::FORMER);
-    assert_eq!(shown_after(raise(FeatureLevel::RELEASE_0_3)), "2.0.5");
-    assert_eq!(shown_after(register), "2.0.5");
 }

@@ -16,10 +16,10 @@ const OTHER_ID: &str = "07e40000-0000-4000-8000-000000000002";
 
 /// Opens a session as a node with a secret of its own. Returns the refusal, if any.
 async fn hello(cluster: &Cluster, [id, name, pool]: [&str; 3], token: &str) -> Option<String> {
-    let node =
-        Node { name: name.into(), node_pool: pool.into(), datacenter: "dc1".into(), ..Node::default() };
-    let (node, tokens) = (model::codec::encode(&node).into(), vec![token.trim().to_owned()]);
-    let hello = Hello { node_id: id.into(), secret: "s".repeat(16), node, tokens, ..Hello::default() };
+    let (id, datacenter) = (id.parse().unwrap(), "dc1".into());
+    let node = Node { id, name: name.into(), node_pool: pool.into(), datacenter, ..Node::default() };
+    let hello =
+        Hello { tokens: vec![token.trim().to_owned()], ..tests::swarm::hello(&node, &"s".repeat(16)) };
     let first = AgentMessage { body: Some(agent_message::Body::Hello(hello)), ..AgentMessage::default() };
     let mut client = NodeAgentClient::connect(format!("http://{}", cluster.rpc_listens(0))).await.unwrap();
     let mut answers = client.session(futures::stream::iter([first])).await.unwrap().into_inner();

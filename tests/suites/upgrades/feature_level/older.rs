@@ -1,4 +1,4 @@
-//! A member that answers as a server of an earlier release does: real raft that reports no level, and a health probe.
+//! A member that answers as a server of an earlier release does: real raft that reports its level, and a health probe.
 //! It cannot lead. `upgrade.rs` uses the real program, which only the soak has.
 
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use proto::v1::{
     RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, WriteReply,
 };
 use raft::Raft;
+use state::{Command, Envelope, Operation};
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tokio::net::TcpListener;
@@ -18,11 +19,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Release {
-    First,
-    Second,
-}
+struct Follower;
 
 pub(super) struct Older {
     raft: Raft,
@@ -32,18 +29,44 @@ pub(super) struct Older {
 
 impl Older {
     /// Takes the name, address and directory of a server of `cluster`, and waits until another server leads.
-    pub(super) async fn start(cluster: &Cluster, number: usize, release: Release) -> Older {
+    pub(super) async fn start(cluster: &Cluster, number: usize, level: FeatureLevel) -> Older {
+        // It does not stand for election, unless it is the one that forms the cluster.
+        let timers =
+            raft::Options { election_min_ms: 600_000, election_max_ms: 700_000, ..Default::default() };
+        let older = Older::serve(cluster, number, raft::Options { feature_level: level, ..timers }).await;
+        older.await_another_leader().await;
+        older
+    }
+
+    /// Leaves in the directories of all servers of `cluster` what servers of that level would, with the namespace `old`.
+    pub(super) async fn store_data(cluster: &Cluster, level: FeatureLevel) {
+        let options = || raft::Options { feature_level: level, ..raft::Options::default() };
+        let serving = (0..cluster.reached_at().len()).map(|number| Older::serve(cluster, number, options()));
+        let all = futures::future::join_all(serving).await;
+        let namespace = model::Namespace { name: "old".into(), ..Default::default() }.into();
+        for command in [
+            Command::BeginTenure { tenure: 1 },
+            Command::RaiseFeatureLevel { tenure: 1, level },
+            Command::Operate { operation: Operation::PutNamespace { namespace } },
+        ] {
+            eventually("a write", async || {
+                let leader = all.iter().find(|one| one.raft.leadership().borrow().is_leader);
+                let envelope = Envelope { trace: String::new(), now_ns: 1, command: command.clone() };
+                leader.ok_or(None)?.raft.propose(envelope).await.map_err(Some)
+            })
+            .await;
+        }
+        futures::future::join_all(all.into_iter().map(Older::stop)).await;
+    }
+
+    async fn serve(cluster: &Cluster, number: usize, options: raft::Options) -> Older {
         let options = raft::Options {
-            data_dir: cluster.data_dir(number),
+            data_dir: cluster.data_dir(number).join("server"),
             name: format!("server{number}"),
             rpc_advertise: cluster.rpc_listens(number).to_string(),
-            feature_level: FeatureLevel::FIRST,
             bootstrap_expect: cluster.reached_at().len(),
             retry_join: cluster.reached_at(),
-            // It does not stand for election, unless it is the one that forms the cluster.
-            election_min_ms: 600_000,
-            election_max_ms: 700_000,
-            ..raft::Options::default()
+            ..options
         };
         let raft = raft::start(options).await.unwrap();
         let peers = raft.clone();
@@ -56,12 +79,17 @@ impl Older {
         let closing = CancellationToken::new();
         let served = transport::grpc_server()
             .add_service(raft.service())
-            .add_service(ServerServer::new(release))
+            .add_service(ServerServer::new(Follower))
             .serve_with_incoming_shutdown(
                 peer_connection::incoming(listener, plain, handler),
                 closing.clone().cancelled_owned(),
             );
         let serving = tokio::spawn(async move { served.await.unwrap() });
+        Older { raft, closing, serving }
+    }
+
+    async fn await_another_leader(&self) {
+        let raft = &self.raft;
         eventually("another server leads", async || {
             let other = raft.members().into_iter().find(|member| member.id != raft.server_id());
             let leader = raft.leadership().borrow().leader.clone();
@@ -80,7 +108,6 @@ impl Older {
             }
         })
         .await;
-        Older { raft, closing, serving }
     }
 
     pub(super) async fn stop(self) {
@@ -98,14 +125,13 @@ fn cannot_lead<T>() -> Answer<T> {
 }
 
 #[tonic::async_trait]
-impl Server for Release {
+impl Server for Follower {
     type ConverseStream = Chunks;
     type ForwardStream = Chunks;
     type ForwardUploadStream = Chunks;
 
     async fn alive(&self, _: Request<AliveBatch>) -> Answer<AliveReply> {
-        let condition = (*self == Release::Second).then(Condition::default);
-        Ok(Response::new(AliveReply { accepted: false, condition }))
+        Ok(Response::new(AliveReply { accepted: false, condition: Some(Condition::default()) }))
     }
 
     async fn forward(&self, _: Request<HttpRequest>) -> Answer<Chunks> {

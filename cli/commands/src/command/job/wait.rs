@@ -10,7 +10,7 @@ use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output::visible;
 use crate::{find, view};
-use api::explain::{GroupExplanation, JobExplanation, Outlook};
+use api::explain::{JobExplanation, Outlook};
 use api::job::Job;
 use model::job::ChangeMode;
 use model::shell::drover;
@@ -73,7 +73,7 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
 }
 
 /// The servers know of a round of restarts only when a node has rendered the change, which a script may just have made.
-/// Agents of 0.4.0 cannot be asked about that. `None` for a job without rolling templates.
+/// That change may not even have reached the node yet. `None` for a job without rolling templates.
 async fn template_delay(client: &ApiClient, id: &str) -> Option<Duration> {
     let (job, _) = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await.ok()?;
     let tasks = job.task_groups.iter().flatten().flat_map(|group| group.tasks.iter().flatten());
@@ -108,9 +108,7 @@ async fn until_reached(
         // The version that `auto_revert` brings back may well run, but it is not the one that the caller waits for.
         let failed = job.failed_deployment.as_ref().filter(|failed| failed.job_version >= first_version);
         let failed = failed.map(|failed| view::explain::failed_deployment(failed, verbose));
-        if failed.is_none()
-            && job.settled.unwrap_or_else(|| job.groups.iter().all(GroupExplanation::is_reached))
-        {
+        if failed.is_none() && job.settled == Some(true) {
             let Some(asked) = &mut nodes else { return Ok(()) };
             asked.ask(client, id, waits).await?;
             // A round may have begun meanwhile, so the servers have the last word.

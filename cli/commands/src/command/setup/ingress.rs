@@ -34,8 +34,6 @@ flags! {
         driver: Option<String> = value("name"),
         /// The image of Traefik 3, or with exec its binary. Default: the release's own, which -print shows
         traefik: Option<String> = value("image"),
-        /// Accepted for compatibility; has no effect
-        _lego: Option<String> = value("image"),
         /// The memory of each proxy in MB. Default 256
         memory: Option<String> = value("number"),
         /// The most hosts and paths of a namespace. Default 500

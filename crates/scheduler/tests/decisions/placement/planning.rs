@@ -3,7 +3,7 @@
 use model::id::Seed;
 use model::metric::NodeScore;
 use model::node::DriverInfo;
-use model::{ClientStatus, EvalStatus, Evaluation, FeatureLevel, Job, Plan};
+use model::{ClientStatus, EvalStatus, Evaluation, Job, Plan};
 use scheduler::stack::{Choice, PlacementHints, Refused, Stack};
 use state::Outcome;
 use test_cluster::{Checks, Cluster, Setup};
@@ -11,12 +11,12 @@ use uuid::Uuid;
 
 /// A cluster of the first level, whose invariants are checked after each command.
 pub(crate) fn checked() -> Cluster {
-    Cluster::new(Setup { level: FeatureLevel::FIRST, checks: Checks::Invariants, ..Setup::default() })
+    Cluster::new(Setup { checks: Checks::Invariants, ..Setup::default() })
 }
 
 /// For hundreds of nodes, where checking the state after each command would take most of the time.
 pub(crate) fn unchecked() -> Cluster {
-    Cluster::new(Setup { level: FeatureLevel::FIRST, ..Setup::default() })
+    Cluster::default()
 }
 
 /// Applies a plan, which must be accepted whole.

@@ -1,7 +1,6 @@
 //! Writes auth methods and binding rules. As in Nomad, an update keeps most of the fields that it leaves out.
 
 use api::acl::AuthMethodConfig;
-use model::FeatureLevel;
 use model::acl::{AuthMethod, BindingRule, Object, Sealed};
 use model::go_duration::format as duration;
 
@@ -55,7 +54,6 @@ impl Acls<'_> {
             )
         })?;
         if config.assertion().is_some() {
-            self.app.servers().require_level(FeatureLevel::RELEASE_0_3, "OIDCClientAssertion").await?;
             let fault = logins.prepare_assertion(config, &credentials).await.err();
             let fault =
                 fault.map(|error| format!("invalid config: invalid client assertion config: {error}"));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api::snapshot::{Change, Kept, RestoreStatus, Stopped, WaitingJob};
 use model::Job;
 use model::machine::MachineRefusal;
-use state::{Rule, State};
+use state::State;
 
 const COMES_BACK: &str = "comes back";
 
@@ -100,7 +100,6 @@ fn taken_over(now: &State, saved: &State, job: &Job) -> &'static str {
     let is_spared = || now.spares_new_job(job) && now.allocs_of_job(&key).any(|alloc| !alloc.terminal());
     let is_work = job.kind.runs_to_completion();
     match saved.job(&key) {
-        _ if !now.has_rule(Rule::RestoresTakeOver) => "",
         None if !is_work && is_spared() => "; it has data, and runs on until you decide",
         _ if !now.allocs_of_job(&key).any(|alloc| alloc.is_of(job)) => "",
         None if is_child() => "; it is taken over from its node, and does not run again",

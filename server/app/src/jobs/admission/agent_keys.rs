@@ -1,4 +1,4 @@
-//! What admission says about the keys that earlier agents do not follow: three in `meta`, and gateways.
+//! What admission says about the keys that the client agent follows: three in `meta`, and gateways.
 
 use std::num::NonZeroU16;
 
@@ -6,13 +6,10 @@ use model::job::Constraint;
 use model::{FeatureLevel, Job, TaskGroup};
 use proto::{API_PORT_KEY, GATE_PORTS_KEY, PUBLIC_IPV6_KEY};
 
-/// One such key that the group or a task of it has.
-pub(crate) fn used_by(group: &TaskGroup) -> Option<&'static str> {
-    let has_api_port = group.tasks.iter().any(|task| task.meta.contains_key(API_PORT_KEY));
-    has_api_port
-        .then_some(API_PORT_KEY)
-        .or(group.meta.contains_key(GATE_PORTS_KEY).then_some(GATE_PORTS_KEY))
-        .or_else(|| group.services.iter().find_map(|service| service.gateway()).map(|_| "connect.gateway"))
+fn has_such_a_key(group: &TaskGroup) -> bool {
+    group.tasks.iter().any(|task| task.meta.contains_key(API_PORT_KEY))
+        || group.meta.contains_key(GATE_PORTS_KEY)
+        || group.services.iter().any(|service| service.gateway().is_some())
 }
 
 pub(super) fn faults(job: &Job) -> Vec<String> {
@@ -49,9 +46,9 @@ pub(super) fn faults(job: &Job) -> Vec<String> {
     faults
 }
 
-/// Keeps such a group off the nodes whose agents would ignore the key.
+/// Every served agent meets this constraint. Without it, an unchanged job file would make a new version.
 pub(super) fn constrain(job: &mut Job) {
-    for group in job.task_groups.iter_mut().filter(|group| used_by(group).is_some()) {
+    for group in job.task_groups.iter_mut().filter(|group| has_such_a_key(group)) {
         let constraint = Constraint {
             l_target: "${attr.drover.feature_level}".to_owned(),
             operand: ">=".into(),

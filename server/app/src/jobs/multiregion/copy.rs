@@ -2,7 +2,7 @@
 
 use api::jobs::RegisterRequest;
 use model::id::RolloutId;
-use model::{FeatureLevel, Job, Trigger};
+use model::{Job, Trigger};
 use serde::{Deserialize, Serialize};
 use state::{Command, Envelope, Outcome, Refusal, Standing, State};
 
@@ -81,7 +81,6 @@ impl Jobs<'_> {
     ) -> Result<Checked, ApiError> {
         let before = self.app.state();
         let (command, warnings) = self.copy_command(request, body, path_id, enforce_index, |job| job).await?;
-        self.app.servers().require_level(FeatureLevel::REGIONS, "a multiregion job").await?;
         let Command::RegisterJob { job, .. } = &command else {
             return Err(ApiError::Internal("no job".into()));
         };

@@ -11,7 +11,6 @@ use model::{Job, JobKey};
 use parking_lot::Mutex;
 use runtime::task::{restarting, spawn};
 use sorting::Inserted;
-use state::Rule;
 use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -73,8 +72,7 @@ async fn run(app: Arc<App>, key: JobKey, inbox: Arc<Inbox>) {
         let findings = std::mem::take(&mut *inbox.findings.lock());
         let Some(job) = app.state().job(&key).cloned().filter(|_| !findings.is_empty()) else { continue };
         let events = events_for(&app, &job, findings);
-        let go_together = events.len() > 1 && app.state().has_rule(Rule::GroupsScaleTogether);
-        if !go_together || write(&app, &job, events.clone()).await.is_err() {
+        if events.len() <= 1 || write(&app, &job, events.clone()).await.is_err() {
             write_singly(&app, &job, &events, &mut last_tried).await;
         }
     }

@@ -6,8 +6,8 @@
 use acl::NOTIFICATIONS_VARIABLE;
 use api::notifications::{Notifications, NotificationsRequest};
 use api::time::GoDuration;
+use model::Variable;
 use model::id::DEFAULT_NAMESPACE;
-use model::{FeatureLevel, Variable};
 use state::{Answer, Operation};
 
 use super::endpoint::Receiver;
@@ -96,13 +96,8 @@ impl Notifier<'_> {
     /// read a URL in order to send it again.
     ///
     /// # Errors
-    /// Fails for invalid settings, and until all servers run 0.6.0.
+    /// Fails for invalid settings.
     pub async fn change(self, asked: NotificationsRequest) -> Result<u64, ApiError> {
-        // An earlier release would ignore the variable when it leads, and show it to tokens.
-        self.app
-            .servers()
-            .require_level(FeatureLevel::RELEASE_0_6, "storing the settings for notifications")
-            .await?;
         let stored = self.stored();
         let mut items = Items::new();
         if let Some(stored) = &stored {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use acl::{Capability, Right};
 use model::mesh::{ANY, FROM_CONSUL, Intention, Party, is_party};
-use state::{Operation, Rule, State};
+use state::{Operation, State};
 
 use super::leaving_consul::is_stand_in;
 use crate::Mesh;
@@ -43,7 +43,7 @@ impl Mesh<'_> {
             may_write(request, &old.destination.namespace)?;
         }
         // Only an operator can hold a name in advance.
-        let is_team = !request.caller.rights.is_management() && state.has_rule(Rule::MeshNamesFollowTheirUse);
+        let is_team = !request.caller.rights.is_management();
         let awaits = |party: &Party, is_free: bool| is_team && is_free && !party.namespace.is_empty();
         let destination = change.put.first().map(|new| namespace_of(&state, request, &new.destination.name));
         for new in &mut change.put {

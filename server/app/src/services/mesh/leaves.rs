@@ -5,7 +5,7 @@ use authority::{Key, PublicKey, Signer};
 use model::Allocation;
 use model::mesh::{Root, is_name};
 use serde_json::{Value, json};
-use state::{Rule, State};
+use state::State;
 
 use crate::Mesh;
 use crate::requests::error::ApiError;
@@ -98,8 +98,7 @@ impl Mesh<'_> {
         let datacenter = api::query::percent_encode(datacenter);
         let uri = format!("spiffe://{}/ns/default/dc/{datacenter}/svc/{name}", signer.trust_domain);
         let valid = start - EARLY..start + LEAF_SECONDS;
-        let is_named = self.app.state().has_rule(Rule::MeshNamesFollowTheirUse)
-            && authority.plain_until.is_none_or(|until| until < start);
+        let is_named = authority.plain_until.is_none_or(|until| until < start);
         let sign =
             |key: &PublicKey| signer.leaf(&uri, if is_named { namespace } else { "" }, key, valid.clone());
         let (leaf, key) = match holder {

@@ -2,7 +2,7 @@
 
 use model::mesh::{ANY, FROM_CONSUL, Intention, Party, was};
 use model::node::CONSUL_ADDRESS_ATTRIBUTE;
-use model::{FeatureLevel, Node, NodeStatus};
+use model::{Node, NodeStatus};
 use state::{Command, Operation, State};
 
 use crate::{CommandError, Mesh};
@@ -30,7 +30,7 @@ fn leaves_with(state: &State, new: &Node) -> bool {
         state.mesh_authority().is_some()
             && state.nodes().any(|node| node.status == NodeStatus::Ready && !follows_consul(node))
     };
-    node_leaves && state.has_level(FeatureLevel::RELEASE_0_4) && !own_mesh_works()
+    node_leaves && !own_mesh_works()
 }
 
 impl Mesh<'_> {

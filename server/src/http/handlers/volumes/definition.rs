@@ -1,10 +1,10 @@
 //! Validates a host volume definition and chooses its node. Errors use Nomad's messages where they exist.
 
+use model::Node;
 use model::job::defaults::ALL_NODE_POOL;
 use model::job::own_volumes::full_name;
 use model::node::DynamicVolume;
 use model::node::volume::plugin_attribute;
-use model::{FeatureLevel, Node};
 use scheduler::feasible::constraint::Condition;
 use state::State;
 
@@ -13,7 +13,7 @@ use super::{find, users};
 /// Completes a definition with its node and with the fixed fields of an existing volume of the same id.
 pub(super) fn complete(state: &State, mut volume: DynamicVolume) -> Result<DynamicVolume, String> {
     if !volume.job_id.is_empty() {
-        give_to_job(state, &mut volume)?;
+        give_to_job(&mut volume)?;
     }
     volume.fill();
     let mut faults = volume.faults();
@@ -29,17 +29,11 @@ pub(super) fn complete(state: &State, mut volume: DynamicVolume) -> Result<Dynam
     }
     let node =
         place(state, &volume).map_err(|why| format!("could not place volume {:?}: {why}", volume.name))?;
-    if !volume.job_id.is_empty() && node.feature_level() < FeatureLevel::RELEASE_0_6 {
-        return Err(format!("job_id needs a node of release 0.6, and {} is older", node.name));
-    }
     Ok(DynamicVolume { node_id: node.id.text(), node_pool: node.node_pool.clone(), ..volume })
 }
 
 /// Makes it the volume that the job would bring under this name.
-fn give_to_job(state: &State, volume: &mut DynamicVolume) -> Result<(), String> {
-    if !state.has_level(FeatureLevel::RELEASE_0_6) {
-        return Err("job_id needs feature level 8; upgrade all servers first".to_owned());
-    }
+fn give_to_job(volume: &mut DynamicVolume) -> Result<(), String> {
     let source = volume.name.rsplit('/').next().unwrap_or_default();
     let brought = DynamicVolume::brought(&full_name(&volume.namespace, &volume.job_id, source), 0)
         .ok_or("missing name")?;

@@ -134,7 +134,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The node gets back the definitions of the host volumes whose records it cannot read, and goes on from what it
     /// sees now. The token needs `host-volume-register` for each such volume. Nomad does not have this.
     ///
-    /// - 400: The node is unknown, not connected, or older than release 0.6.
+    /// - 400: The node is unknown or not connected.
     /// - 500: The node cannot write to its disk, or a volume's directory is missing.
     Put "/v1/node/:node/repair" Write [NODE_WRITE] => node_actions::repair(node),
         no_query().may_take(api::actions::NodeRepairRequest::schema).answers(&[Json(api::actions::NodeRepaired::schema)]);

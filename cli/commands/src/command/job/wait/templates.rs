@@ -73,7 +73,7 @@ pub(super) async fn templates_of(client: &ApiClient, alloc: &str) -> AllocTempla
     let path = format!("/v1/client/allocation/{}/templates", path_segment(alloc));
     let pending = match client.get_typed::<AllocTemplates>(&path, &[]).await {
         Ok((templates, _)) => return templates,
-        // Older servers and agents lack the route.
+        // The node may have collected the allocation.
         Err(HttpError::Status { code: 404 | 501, kind, .. }) => kind == ErrorCode::NoPathToNode,
         Err(_) => true,
     };

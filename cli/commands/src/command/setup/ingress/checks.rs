@@ -7,7 +7,6 @@ use crate::console::Console;
 use crate::http::{ApiClient, HttpError};
 use api::ingress::{ACME_JOB, PROXY_JOB};
 use api::ingress::{AllowList, asked_host, is_host};
-use model::FeatureLevel;
 use model::node::addresses::{IPV4_ONLY_ATTRIBUTE, is_local, machine_at};
 use model::node::faults::DOCKER_NETWORK;
 use model::resources::ports::DEFAULT_HOST_NETWORK;
@@ -60,11 +59,6 @@ pub(super) async fn cluster(
     settings: &Settings,
     console: Console,
 ) -> Result<(), IngressError> {
-    // A client agent does not show the level. Through one, the servers refuse the job or its template later.
-    let stats = &read(client, "/v1/agent/self").await?["stats"];
-    if !stats["raft"].is_null() && !is_new_enough(&stats["feature_levels"]["cluster"]) {
-        return Err(IngressError::OldServers);
-    }
     let namespaces = read(client, "/v1/namespaces").await?;
     let exists = |name: &str| items(&namespaces).any(|namespace| namespace["Name"] == name);
     for name in settings.allowed.namespaces().into_iter().filter(|name| !exists(name)) {
@@ -77,12 +71,6 @@ pub(super) async fn cluster(
         return Err(IngressError::ForeignJob(text(&job["ID"]).to_owned()));
     }
     let nodes = ready_nodes(client, &settings.node_pool).await?;
-    // The new job would take the proxy from such a node.
-    let old = nodes.iter().filter(|node| !is_new_enough(&node["Attributes"]["drover.feature_level"]));
-    let old = Vec::from_iter(old.map(|node| text(&node["Name"]).to_owned()));
-    if is_set_up && !old.is_empty() {
-        return Err(IngressError::OldNodes(old));
-    }
     are_fit(&nodes, settings, console)?;
     match reach_each_other(&nodes) {
         // An ingress that runs must still get its updates.
@@ -131,7 +119,6 @@ fn lacks(node: &Value, Settings { driver, host_network, .. }: &Settings) -> Vec<
     let has_no_bridge =
         text(&node["Attributes"][IPV4_ONLY_ATTRIBUTE]).split(',').any(|mode| mode == DOCKER_NETWORK);
     let needs = [
-        (is_new_enough(&node["Attributes"]["drover.feature_level"]), "Drover 0.6.0 or later.".to_owned()),
         (
             node["Drivers"][driver]["Healthy"] == true,
             format!("a working driver {driver}. Enable it, or choose the other with -driver."),
@@ -155,10 +142,6 @@ fn lacks(node: &Value, Settings { driver, host_network, .. }: &Settings) -> Vec<
 fn addresses(node: &Value) -> impl Iterator<Item = (&str, &Value)> {
     items(&node["NodeResources"]["NodeNetworks"])
         .flat_map(|network| items(&network["Addresses"]).map(|address| (text(&network["Device"]), address)))
-}
-
-fn is_new_enough(level: &Value) -> bool {
-    serde_json::from_str::<FeatureLevel>(text(level)).is_ok_and(|level| level >= FeatureLevel::RELEASE_0_6)
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -14,10 +14,6 @@ pub(super) enum IngressError {
     CaFile(String),
     #[error("the command writes ACL policies, so it needs a management token")]
     NotManagement,
-    #[error("all servers must run Drover 0.6.0 or later")]
-    OldServers,
-    #[error("upgrade these nodes to Drover 0.6.0 first, or they would lose their proxy: {}", .0.join(", "))]
-    OldNodes(Vec<String>),
     #[error("the node pool {0:?} has no ready node; name another with -node-pool")]
     EmptyPool(String),
     #[error("no node can run it\n{}", .0.join("\n"))]

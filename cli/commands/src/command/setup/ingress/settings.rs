@@ -10,7 +10,7 @@ use model::ingress::{self, DEFAULT_HOST_LIMIT, ROUTES_MAX};
 use model::node::addresses::PUBLIC_HOST_NETWORK;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
-/// A proxy of release 0.5.0 has the list in a template's query, which has at most 4 KiB.
+/// A proxy of the user's own has the list in a template's query, which has at most 4 KiB.
 const ALLOW_BYTES_MAX: usize = 4000;
 const DEFAULT_MEMORY_MB: u64 = 256;
 const MEMORY_MB: std::ops::RangeInclusive<u64> = 128..=1 << 20;
