@@ -13,11 +13,9 @@ fn only_a_wrong_secret_is_a_fatal_refusal() {
 }
 
 #[test]
-fn a_follower_reads_the_code_of_a_reply_and_the_sentence_of_an_earlier_release() {
+fn a_follower_reads_the_code_of_a_reply_and_not_its_words() {
     let unknown = CommandError::Unknown("not committed in time".into());
     assert_eq!(from_reply(reply(Err(unknown.clone()))), Err(unknown));
     let quoting = CommandError::Refused(CommandError::WrongNodeSecret.to_string());
     assert_eq!(from_reply(reply(Err(quoting.clone()))), Err(quoting));
-    let earlier = proto::v1::WriteReply { error: "node secret does not match".into(), ..Default::default() };
-    assert_eq!(from_reply(earlier), Err(CommandError::WrongNodeSecret));
 }

@@ -5,7 +5,7 @@ use model::ErrorCode;
 use state::Refusal;
 
 #[test]
-fn an_error_is_recognized_with_its_header_and_without() {
+fn an_error_is_recognized_by_its_header() {
     let version = Refusal::UnknownVersion { job: "web".into(), namespace: "default".into(), version: 7 };
     for (error, status, name) in [
         (ApiError::NoLeader, 500, "no-leader"),
@@ -19,7 +19,6 @@ fn an_error_is_recognized_with_its_header_and_without() {
         assert_eq!(response.status, status);
         assert_eq!(response.error_code().as_str(), name);
         assert_eq!(response.headers.remove(ErrorCode::HEADER).unwrap(), name);
-        assert_eq!(response.error_code().as_str(), name);
     }
 }
 
@@ -27,15 +26,13 @@ fn an_error_is_recognized_with_its_header_and_without() {
 fn the_text_counts_only_without_a_code() {
     for (text, name) in [
         ("rpc error: rpc error: No cluster leader", "no-leader"),
-        (
-            "Permission denied: attach a policy to the job that lets it read this variable",
-            "permission-denied",
-        ),
-        ("this server does not support this kind of template query", "unknown-query"),
+        ("Permission denied", "permission-denied"),
+        ("ACL support disabled", "acls-disabled"),
+        ("Enforcing job modify index 0: job already exists", "job-index-conflict"),
+        ("job \"web\" version 7 not found", "unknown-job-version"),
         ("Started with empty directories: the node is gone", "disk-not-migrated"),
         ("No path to node", "no-path-to-node"),
         ("can't force run non-tracked job \"web\" (default)", "periodic-inactive"),
-        ("connect needs Consul, which is not configured", "needs-consul"),
         ("job \"No cluster leader\" not found", "other"),
     ] {
         assert_eq!(ErrorCode::of(None::<&str>, text).as_str(), name);

@@ -14,7 +14,7 @@ use tests::eventually::eventually;
 use tests::job::unplaceable;
 
 use self::older::Older;
-use crate::setups::servers::{attempt, logged, succeeds};
+use crate::setups::servers::{attempt, id_of, logged, peers, succeeds};
 use tests::bin;
 
 static JOB: LazyLock<Value> = LazyLock::new(|| unplaceable("job"));
@@ -117,9 +117,11 @@ async fn a_dead_old_server_can_be_removed_and_the_level_then_rises() {
     let mut cluster = with_data_of(TOO_OLD).await;
     (0..2).for_each(|server| cluster.spawn(server).unwrap());
     refused(&cluster, "/v1/jobs", &JOB, "upgrade these servers first: server2").await;
-    let address = format!("-peer-address={}", cluster.rpc_listens(2));
-    eventually("the removal", async || attempt(&cluster, 0, &["operator", "raft", "remove-peer", &address]))
-        .await;
+    let id = id_of(&peers(&cluster).await.unwrap(), 2);
+    eventually("the removal", async || {
+        attempt(&cluster, 0, &["operator", "raft", "remove-peer", "-peer-id", &id])
+    })
+    .await;
     level_becomes(&cluster, FeatureLevel::KNOWN).await;
 }
 

@@ -143,7 +143,7 @@ async fn data_of_every_release_opens() {
     }
     let mut count = 0;
     let all = fs::read_dir(fixtures()).unwrap().map(|entry| entry.unwrap().path());
-    for fixture in all.filter(|path| path.is_dir()) {
+    for fixture in all.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with("data-")) {
         open(&fixture).await;
         count += 1;
     }

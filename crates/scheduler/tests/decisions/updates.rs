@@ -139,11 +139,15 @@ fn new_checks_reach_the_allocations_in_turns_and_without_a_restart() {
                 cluster.state.allocs_of_job(&key).filter(|alloc| alloc.job_version == 1).cloned(),
             );
             for alloc in new {
+                let id = model::service_registration::registration_id(alloc.id, "group-g", "web", "http");
+                let service =
+                    model::ServiceRegistration { id, service_name: "web".into(), ..Default::default() };
                 cluster.report(model::AllocUpdate {
                     id: alloc.id,
                     client_status: alloc.client_status,
                     healthy: Some(true),
                     deployment_id: alloc.deployment_id,
+                    services: Some(vec![service]),
                     ..Default::default()
                 });
             }

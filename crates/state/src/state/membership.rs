@@ -69,9 +69,6 @@ impl State {
 
     /// The change that removes a member. The oldest records of the same kind make room for that of its key.
     pub fn removal_of(&self, id: NodeId, seed: Seed, is_collected: bool) -> MembershipChange {
-        if !self.has_rule(Rule::RemovedKeysAreRecorded) {
-            return MembershipChange::Remove { id, seed };
-        }
         let alike = self.membership.removed_keys.iter().filter(|(_, key)| key.is_collected == is_collected);
         let mut alike = Vec::from_iter(alike.map(|(id, key)| (key.removed_at, *id)));
         let keys_max = if is_collected { COLLECTED_KEYS_MAX } else { REMOVED_KEYS_MAX };

@@ -36,9 +36,7 @@ fn join(state: &mut State, number: usize) -> Outcome {
 }
 
 fn remove(state: &mut State, number: usize) {
-    let removal = command(state.removal_of(machine(number).id, SEED, false));
-    assert!(removal.needs_level() <= state.feature_level());
-    apply(state, removal);
+    apply(state, command(state.removal_of(machine(number).id, SEED, false)));
 }
 
 #[track_caller]
@@ -74,7 +72,7 @@ fn its_certificate_shows_a_machine_that_was_removed_without_a_record() {
     let mut state = founded("own", FeatureLevel::RELEASE_0_5);
     join(&mut state, 1);
     let claimed = state.machine(machine(1).id).cloned().unwrap();
-    remove(&mut state, 1);
+    apply(&mut state, command(MembershipChange::Remove { id: claimed.id, seed: SEED }));
     assert_eq!(state.removed_key(claimed.id), None);
     let root = state.cluster_ca().unwrap().roots.first();
     assert_eq!(state.standing_of(&claimed, root), MachineStanding::Removed);

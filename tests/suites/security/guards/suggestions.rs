@@ -21,7 +21,7 @@ const NAMES: [&str; 2] = ["-x;touch${IFS}PWNED'\"$(id)*", "--PWNED`id`\\'%s\u{1b
 /// Between them, these lead to each kind of condition that the servers find in a job or a node.
 const STORIES: &[&str] = &[
     "node n1, job a, wait 5, oom a 0, wait 5, loop a 0, wait 45",
-    "node n1 ports, job a checked count=2, wait 8, hang a 0, wait 35, readdress n1, wait 35",
+    "node n1 ports, job a checked count=2, wait 8, hang a 0, wait 35, job b type=batch checked, wait 2, readdress n1, wait 5",
     "node n1, job a run=crash restarts=1 reschedule=never, job b type=batch periodic run=crash reschedule=never, wait 45",
     "node n1, job a count=2 reschedule=never, wait 8, crash a 0, wait 5, skew n1 7200, fill n1, unplug n1, wait 5",
     "node n1, job a, wait 5, job a canary=1 release=1 deadline=600, wait 8, pause a, wait 2",
