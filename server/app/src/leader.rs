@@ -3,7 +3,7 @@
 
 pub(crate) mod autopilot;
 pub mod autoscaler;
-pub mod backups;
+mod backups;
 mod feature_level;
 pub(crate) mod gc;
 mod hand_over;

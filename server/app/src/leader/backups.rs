@@ -3,9 +3,6 @@
 //! The names of the files tell when the next one is due, so neither a restart nor a new leader starts the clock again.
 
 mod bucket;
-mod directory;
-mod names;
-mod place;
 
 use std::io;
 use std::sync::Arc;
@@ -15,10 +12,8 @@ use config::SnapshotSchedule;
 use tokio::time::Instant;
 
 use crate::App;
+use crate::backups::{Directory, Names, Place};
 use bucket::Bucket;
-pub use directory::Directory;
-pub use names::Names;
-pub use place::Place;
 
 /// The longest wait before a failed backup is tried again.
 const RETRY: Duration = Duration::from_secs(60);

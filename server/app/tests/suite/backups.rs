@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use app::leader::backups::{Directory, Names, Place};
+use app::backups::{Directory, Names, Place};
 use snapshot_file::SavedSnapshot;
 
 #[test]

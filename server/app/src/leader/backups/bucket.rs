@@ -6,8 +6,8 @@ use cloud::aws::{self, Keys, Metadata};
 use config::SnapshotSchedule;
 use snapshot_file::SavedSnapshot;
 
-use super::names::PREFIX;
-use super::{Names, Place};
+use crate::backups::names::PREFIX;
+use crate::backups::{Names, Place};
 
 pub(super) struct Bucket {
     name: String,

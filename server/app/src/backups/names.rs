@@ -4,7 +4,7 @@
 use sha2::{Digest, Sha256};
 use sorting::SliceOrder;
 
-pub(super) const PREFIX: &str = "drover-";
+pub(crate) const PREFIX: &str = "drover-";
 
 /// The names of one cluster's backups.
 #[derive(Clone)]
@@ -25,18 +25,18 @@ impl Names {
     }
 
     /// The time of a name that [`Names::at`] could have made.
-    pub(super) fn time_of(&self, name: &str) -> Option<i64> {
+    pub(crate) fn time_of(&self, name: &str) -> Option<i64> {
         let time = name.strip_prefix(PREFIX)?.strip_suffix(&self.suffix)?;
         api::time::parse_rfc3339(time).filter(|at_ns| *at_ns > 0 && self.at(*at_ns) == name)
     }
 
     /// The time of the newest backup. One from the future, after the clock was set back, must not delay the next.
-    pub(super) fn newest_until(&self, listed: &[String], now_ns: i64) -> Option<i64> {
+    pub(crate) fn newest_until(&self, listed: &[String], now_ns: i64) -> Option<i64> {
         listed.iter().filter_map(|name| self.time_of(name)).filter(|at_ns| *at_ns <= now_ns).max()
     }
 
     /// The backups to delete, so that the one of `written_ns` and the newest others stay, `retain` in all.
-    pub(super) fn surplus<'a>(
+    pub(crate) fn surplus<'a>(
         &self,
         listed: &'a [String],
         written_ns: i64,
