@@ -138,8 +138,6 @@ pub(crate) enum Rule {
     ProtectedGroupsKeepTheirVolumes,
     /// A dynamic host volume stays while its node cannot read its record. Before, it was deleted with its claims.
     UnreadableVolumesStay,
-    /// A removal records the machine's key, and no token admits that key again. Before, it left no trace.
-    RemovedKeysAreRecorded,
     /// A node's registration claims the volumes that jobs have brought to it. Before, no job could bring one.
     JobsBringVolumes,
     /// The leader gives the turns of a rolling restart, and a paced stop is dropped if another has overtaken it. Before,
@@ -256,8 +254,7 @@ impl Rule {
             ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
                 FeatureLevel::RELEASE_0_5
             }
-            RemovedKeysAreRecorded
-            | UnreadableVolumesStay
+            UnreadableVolumesStay
             | JobsBringVolumes
             | StopsShareOneBudget
             | ProtectionCountsAtOnce

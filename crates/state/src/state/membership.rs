@@ -11,7 +11,7 @@ use model::machine::{
 };
 use sorting::SliceOrder;
 
-use crate::{MembershipChange, Rule, State};
+use crate::{MembershipChange, State};
 
 /// A restore can add a backup's records to a full table. Each later removal then drops at most this many.
 const DISPLACED_MAX: usize = 1_000;
