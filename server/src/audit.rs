@@ -24,7 +24,7 @@ use app::requests::message::{Body, Origin, Request, Response};
 use limit::Limits;
 use mask::Mask;
 use overflow::Overflow;
-use sink::Sink;
+use sink::{Rank, Sink};
 
 const RECEIVED: &str = "OperationReceived";
 const COMPLETE: &str = "OperationComplete";
@@ -34,6 +34,9 @@ const CALLER_LEFT: u16 = 499;
 const ENROLLMENT: &str = "/rpc/cluster/";
 /// More than the `response` of a caller without a token takes in a usual line.
 const OUTCOME_BYTES: usize = 600;
+
+/// The disk space that the log keeps for itself: enough for some thousand requests after a task has filled the disk.
+const RESERVE_BYTES: u64 = 8 << 20;
 
 /// An agent's open audit log.
 pub struct AuditLog {
@@ -69,7 +72,7 @@ impl AuditLog {
         let path =
             if own.path.is_empty() { data_dir.join("audit/audit.log") } else { own.path.clone().into() };
         let path = if path.is_dir() { path.join("nomad.log") } else { path };
-        let sink = Sink::open(&own, &path)?;
+        let sink = Sink::open(&own, &path, RESERVE_BYTES)?;
         // `/dev/stdout` may lead to a file, but nothing belongs beside it.
         let is_file = path.is_file() && !path.starts_with("/dev") && !path.starts_with("/proc");
         // The agent may be allowed to write the file and not its directory.
@@ -132,7 +135,13 @@ impl AuditLog {
         let first_line = line(RECEIVED, payload.clone());
         let is_spent = |overflow: &Overflow| !overflow.allows(2 * first_line.len() + OUTCOME_BYTES);
         let overflows = has_no_token && self.overflow.as_ref().is_some_and(is_spent);
-        if first && !self.sink(overflows).write(first_line).await {
+        let is_urgent = match requester.kind {
+            RequesterKind::Unchecked | RequesterKind::Management => true,
+            RequesterKind::Client | RequesterKind::Identity => crate::http::routes::is_write(request),
+            RequesterKind::Anonymous | RequesterKind::Unknown => false,
+        };
+        let rank = if is_urgent { Rank::Urgent } else { Rank::Usual };
+        if first && !self.sink(overflows).write(first_line, rank).await {
             return Err(ApiError::Internal(
                 "the audit log cannot be written, so the request was not carried out".into(),
             )
@@ -180,8 +189,9 @@ impl Pending {
     pub(crate) async fn complete(mut self, outcome: Value) -> Result<(), ApiError> {
         // No flood may rotate away the record of a login, a join or a change.
         self.overflows &= !(self.is_write && outcome["status_code"] == StatusCode::OK.as_u16());
+        // The request has been carried out, so its outcome may use all the reserve.
         if let Some(line) = self.last_line(outcome)
-            && !self.log.sink(self.overflows).write(line).await
+            && !self.log.sink(self.overflows).write(line, Rank::Urgent).await
         {
             return Err(ApiError::OutcomeUnknown("the audit log cannot be written".into()));
         }
@@ -223,7 +233,7 @@ impl Drop for Pending {
         if let Some(line) =
             self.last_line(json!({ "status_code": CALLER_LEFT, "error": "the caller disconnected" }))
         {
-            self.log.sink(self.overflows).write_later(line);
+            self.log.sink(self.overflows).write_later(line, Rank::Urgent);
         }
     }
 }

@@ -36,7 +36,7 @@ impl Overflow {
         let own = AuditSink { rotate_bytes: FILE_BYTES, rotate_max_files: ROTATED_FILES, ..config.clone() };
         let file_bytes = if config.rotate_bytes == 0 { u64::MAX } else { config.rotate_bytes };
         Ok(Overflow {
-            sink: Sink::open(&own, &path)?,
+            sink: Sink::open(&own, &path, 0)?,
             allowance_bytes: ALLOWANCE_BYTES.min(file_bytes / ALLOWANCE_SHARE),
             period: config.rotation_age(),
             taken: Mutex::new((Instant::now(), 0)),

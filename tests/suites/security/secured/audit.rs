@@ -8,7 +8,8 @@ use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tests::fault::process::{self, Signal};
 
-use super::{ROOT, drover, restart, send, server, token};
+use super::{ROOT, drover, holder, restart, send, server, token};
+use crate::nodes::node_bad_days::Disk;
 
 const AUDIT: &str = r#"audit {
   enabled = true
@@ -94,4 +95,38 @@ async fn a_full_disk_stops_requests_only_if_delivery_is_enforced(mut cluster: Cl
         metrics.contains("audit.lost_lines").then_some(()).ok_or("none")
     })
     .await;
+}
+
+#[tokio::test]
+async fn an_operator_is_served_on_a_full_disk_however_long_others_have_polled() {
+    let dir = tempfile::tempdir().unwrap();
+    let Some(_disk) = Disk::at(dir.path().to_owned()) else { return };
+    let path = dir.path().join("audit.log");
+    let audit = format!(
+        "audit {{\n enabled = true\n sink \"file\" {{ path = {path:?}, rotate_bytes = 1000000 }}\n}}"
+    );
+    let cluster = server("", &audit).await;
+    let poller = holder(&cluster, "poller", "namespace \"default\" { policy = \"write\" }").await;
+    let fill = || {
+        let mut hog = fs::File::options().create(true).append(true).open(dir.path().join("hog")).unwrap();
+        std::io::copy(&mut std::io::repeat(0), &mut hog).unwrap_err();
+    };
+    // Long lines use the reserve up sooner.
+    let poll = format!("GET /v1/jobs?prefix={}", "x".repeat(4_000));
+    let mut polls = 0;
+    fill();
+    while send(&cluster, 0, &poller, &poll, Value::Null).await.0 == 200 {
+        fill();
+        polls += 1;
+    }
+    assert!(polls > 100, "{polls}");
+    for _ in 0..20 {
+        assert_eq!(send(&cluster, 0, ROOT, "GET /v1/jobs", Value::Null).await.0, 200);
+    }
+    assert_eq!(send(&cluster, 0, &poller, "DELETE /v1/job/hog", Value::Null).await.0, 200);
+    assert!(fs::read_to_string(&path).unwrap().contains("/v1/job/hog"));
+
+    fs::remove_file(dir.path().join("hog")).unwrap();
+    assert_eq!(send(&cluster, 0, &poller, &poll, Value::Null).await.0, 200);
+    assert!(fs::metadata(&path).unwrap().len() < 1_000_000, "it is rotated once there is space");
 }
