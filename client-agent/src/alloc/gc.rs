@@ -1,18 +1,22 @@
 //! Removes the directories of ended allocations, oldest first, while the node has too many or its disk is too full.
 //!
-//! The servers keep their record of such an allocation; its logs and files are gone.
+//! The servers keep their record of such an allocation; its logs and files are gone. A service's sticky disk stays until
+//! the servers collect that record, because only they know whether a successor is still to come.
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use nix::sys::statvfs::statvfs;
 use sorting::SliceOrder;
 use tokio::sync::oneshot;
+use workdir::AllocDir;
 
 use crate::alloc::command::AllocCommand;
 use crate::alloc::context::AllocContext;
 use crate::alloc::registry::Listing;
+use crate::alloc::sticky_disk;
 use crate::clock::now_ns;
 use crate::options::GcLimits;
 
@@ -20,7 +24,7 @@ use crate::options::GcLimits;
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum delay after an allocation ends, to let it release its network.
 const SETTLING: Duration = Duration::from_secs(10);
-/// How long a `sticky` or `migrate` disk waits for its successor: the longest usual delay of a rescheduling.
+/// How long the `sticky` or `migrate` disk of batch work waits for its next attempt: the longest usual delay of a rescheduling.
 const HANDOVER: Duration = Duration::from_secs(60 * 60);
 
 /// Collects at every interval. Never returns.
@@ -30,6 +34,7 @@ pub(crate) async fn watch(context: Arc<AllocContext>, limits: GcLimits) {
         tokio::time::sleep(interval).await;
         let mut ended = context.registry.all();
         let mut count = ended.len();
+        let kept = ended.extract_if(.., |(_, listing)| keeps_data(&context.alloc_dir, listing)).count();
         ended.retain(|(_, listing)| may_go(listing, interval.min(SETTLING)));
         // Output that a log sink still lacks goes last, and only for room on the disk.
         if limits.exceeded(0, &context.alloc_dir).is_none() {
@@ -44,6 +49,8 @@ pub(crate) async fn watch(context: Arc<AllocContext>, limits: GcLimits) {
             futures::future::join_all(removals).await;
             count -= batch;
         }
+        let is_short = limits.exceeded(0, &context.alloc_dir).is_some();
+        context.tasks.node.disks_in_the_way.store(if is_short { kept } else { 0 }, Ordering::Relaxed);
     }
 }
 
@@ -64,6 +71,15 @@ impl GcLimits {
         let inodes = disk.files().saturating_sub(disk.files_free());
         over(inodes, disk.files_free(), self.inode_percent).then_some(("gc_inode_usage_threshold", allocs))
     }
+}
+
+/// True for an allocation that has ended with files on a disk which a successor may still take over.
+pub(crate) fn keeps_data(alloc_dir: &Path, listing: &Listing) -> bool {
+    let alloc = listing.alloc.borrow().clone();
+    alloc.has_lasting_disk()
+        && !alloc.job.kind.runs_to_completion()
+        && listing.update.borrow().client_status.terminal()
+        && sticky_disk::has_data(&AllocDir::of(alloc_dir, alloc.id), &alloc)
 }
 
 fn may_go(listing: &Listing, settling: Duration) -> bool {

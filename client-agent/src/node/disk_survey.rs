@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use drivers::Drivers;
@@ -38,7 +39,13 @@ pub(crate) async fn watch(node: &LiveNode, volumes: &Volumes, drivers: &Drivers,
         }
         let pause = if failure.is_some() { LOOK_AGAIN } else { LOOK_EVERY };
         disk_watch::set_failure(node, failure);
-        node.set_faults(ConditionKind::DiskFilling, shortages.into_values().collect());
+        let kept = Some(node.disks_in_the_way.load(Ordering::Relaxed)).filter(|count| *count > 0).map(|count| {
+            format!(
+                "The disk of the allocations is above its limit for garbage collection, and the node keeps the sticky \
+                 disks of ended allocations ({count}) until the servers know that no successor needs them."
+            )
+        });
+        node.set_faults(ConditionKind::DiskFilling, shortages.into_values().chain(kept).collect());
         volumes.follow(&findings);
         // The timeout is the usual case.
         let _ = tokio::time::timeout(pause, node.volumes_in_doubt.notified()).await;

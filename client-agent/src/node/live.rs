@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 
 use model::condition::ConditionKind;
 use model::node::NodeFaults;
@@ -60,6 +61,8 @@ pub(crate) struct LiveNode {
     pub(super) disk_failure: Mutex<Option<String>>,
     /// Has the host volumes probed at once.
     pub(crate) volumes_in_doubt: Notify,
+    /// How many sticky disks the garbage collection spares, although it lacks space.
+    pub(crate) disks_in_the_way: AtomicUsize,
 }
 
 impl LiveNode {
@@ -74,6 +77,7 @@ impl LiveNode {
             devices,
             disk_failure: Mutex::default(),
             volumes_in_doubt: Notify::new(),
+            disks_in_the_way: AtomicUsize::new(0),
         }
     }
 

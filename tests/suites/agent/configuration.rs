@@ -81,6 +81,26 @@ fn terminal_allocations_are_collected_above_the_limit() {
 }
 
 #[test]
+fn the_sticky_disk_of_a_held_member_outlasts_every_collection() {
+    let config = "client { gc_interval = \"50ms\"  gc_disk_usage_threshold = 0.000001 }";
+    let agent = Agent::with_node(&["-dev"], config);
+    let script = "cat ../alloc/data/rows || echo fresh; echo found >../alloc/data/rows; exec sleep 600";
+    agent.submit(&job("db", "service", script, "").replace(r#""SizeMB""#, r#""Sticky": true, "SizeMB""#));
+    assert_eq!(agent.output("db", 1), "fresh\n");
+    let id = agent.get("/v1/job/db/allocations")[0]["ID"].as_str().unwrap().to_owned();
+    eventually("the rows", || agent.run(&["alloc", "fs", &id, "alloc/data/rows"]).exit() == Some(0));
+    agent.run(&["alloc", "hold", &id]).ok();
+    eventually("the node's warning", || {
+        agent
+            .run(&["operator", "attention"])
+            .text()
+            .contains("keeps the sticky disks of ended allocations (1)")
+    });
+    agent.run(&["operator", "api", "/v1/client/gc"]).ok();
+    assert_eq!(agent.run(&["alloc", "fs", &id, "alloc/data/rows"]).ok(), "found\n");
+}
+
+#[test]
 fn the_log_file_is_rotated() {
     for key in ["log_rotate_bytes = 1", "log_rotate_duration = \"1ns\""] {
         let logs = tempfile::tempdir().unwrap();

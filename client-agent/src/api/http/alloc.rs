@@ -139,10 +139,11 @@ pub(super) async fn collect(responder: &Responder, id: &str) -> HttpAnswer {
     }
 }
 
-/// `GET /v1/client/gc`: removes the directories of all allocations that have ended.
+/// `GET /v1/client/gc`: removes the directories of all allocations that have ended, but no disk that a successor may need.
 pub(super) async fn collect_all(responder: &Responder) -> HttpAnswer {
     for (_, listing) in responder.registry.all() {
-        if listing.update.borrow().client_status.terminal() {
+        let has_ended = listing.update.borrow().client_status.terminal();
+        if has_ended && !crate::alloc::gc::keeps_data(&responder.alloc_dir, &listing) {
             // Skip allocations that cannot be collected.
             let _ = ask(&listing, AllocCommand::Collect).await;
         }
