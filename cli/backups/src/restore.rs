@@ -18,7 +18,7 @@ const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
 
 const CANNOT_KNOW: &str = "These servers do not know what has happened since the backup, so they cannot list the jobs \
-    that were registered or changed since, nor the tokens that were deleted. A restore stops each job that the backup \
+    that were registered or changed since. A restore stops each job that the backup \
     lacks, unless it has data. Dispatches that were queued since are lost.";
 
 flags! {
@@ -26,8 +26,10 @@ flags! {
     struct SnapshotRestore {
         general: General,
         key: SnapshotKey,
-        /// List the jobs, tokens and volumes that would come back, change or go, and restore nothing
+        /// List the jobs, tokens, variables and volumes that would come back, change or go, and restore nothing
         dry_run: bool,
+        /// Bring back the backup's tokens, policies and intentions, also those that were revoked since
+        restore_access: bool,
         file: String = argument(),
     }
 }
@@ -56,11 +58,12 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
         }
     }
     let client = with_key(client, key.as_ref());
+    let access = args.restore_access.then_some(("restore_access", "true"));
     let request = Request {
         method: "PUT".to_owned(),
         url: match args.dry_run {
-            true => client.url(&format!("{PATH}/dry-run"), &[]),
-            false => client.url(PATH, &[("report", "true")]),
+            true => client.url(&format!("{PATH}/dry-run"), access.as_slice()),
+            false => client.url(PATH, &Vec::from_iter([("report", "true")].into_iter().chain(access))),
         },
         headers: Vec::new(),
         body: Some(body),
@@ -70,11 +73,7 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let code = answer.status.split(' ').nth(1).unwrap_or_default();
     if !code.starts_with('2') {
         let said = String::from_utf8_lossy(&answer.body);
-        let advice = match code {
-            "403" => NEEDS_A_TOKEN,
-            "404" if args.dry_run => "\nA dry run needs servers of release 0.3.0 or later.",
-            _ => "",
-        };
+        let advice = if code == "403" { NEEDS_A_TOKEN } else { "" };
         return Err(failed(format!("Unexpected response code: {code} ({}){advice}", said.trim())));
     }
     let report = serde_json::from_slice(&answer.body)
@@ -86,6 +85,7 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
         if report.incomplete {
             console.line(CANNOT_KNOW);
         }
+        console.line(of_access(&report));
         if report.unreadable_variables > 0 {
             console.line(format!("{} of its variables could not be read.", report.unreadable_variables));
         }
@@ -95,6 +95,13 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     // Scripts compare the standard output.
     if let Some(report) = report {
         console.error(changes(&report));
+        console.error(of_access(&report));
+        if !report.undo_file.is_empty() {
+            let RestoreReport { undo_file, undo_server, .. } = &report;
+            console.error(output::visible(&format!(
+                "To undo this, restore the file {undo_file} of the server {undo_server}."
+            )));
+        }
         console.error(status::after_restore(&client).await);
     }
     console.line("Snapshot Restored");
@@ -102,6 +109,17 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let Some((_, count)) = unreadable else { return Ok(0) };
     console.error(format!("{count} of its variables cannot be read. {}", advice_on_keys(sealed)));
     Ok(RESTORED_IN_PART)
+}
+
+fn of_access(report: &RestoreReport) -> &'static str {
+    match report.keeps_access {
+        true => {
+            "The present tokens, policies and intentions stay. -restore-access brings back those of the backup."
+        }
+        false => {
+            "The backup's tokens, policies and intentions count. Take away again each access that was revoked since."
+        }
+    }
 }
 
 fn advice_on_keys(has_root_keys: bool) -> &'static str {
@@ -115,16 +133,12 @@ fn advice_on_keys(has_root_keys: bool) -> &'static str {
 
 fn changes(report: &RestoreReport) -> String {
     if report.changes.is_empty() {
-        return "No job, token or volume differs in the backup.".to_owned();
+        return "No job, token, variable or volume differs in the backup.".to_owned();
     }
     let mut rows = vec![["Kind", "Namespace", "ID", "Effect", "Note"].map(str::to_owned)];
     for own in report.changes.iter().cloned() {
         let effect = if own.revoked { "was deleted, and works again".to_owned() } else { own.effect };
         rows.push([own.kind, own.namespace, own.id, effect, own.note]);
     }
-    let advice = match report.changes.iter().any(|change| change.kind == "token") {
-        true => "\n\nAfter the restore, delete again each token that was revoked since the backup.",
-        false => "",
-    };
-    output::list(&rows) + advice + "\n"
+    output::list(&rows) + "\n"
 }

@@ -7,21 +7,28 @@ use crate::shape::shape;
 shape! {
     /// What a restore changes, compared with the state that the servers have before it.
     RestoreReport {
-        /// The jobs, tokens and CSI volumes that differ, in this order.
+        /// The jobs, tokens, variables and CSI volumes that differ, in this order.
         "Changes" changes: List<Change>,
         /// True if these servers do not know what has happened since the backup, so that `Changes` may lack jobs that
         /// run on the nodes.
         "Incomplete" incomplete: bool = empty,
+        /// True if the present tokens, policies, roles, auth methods, Sentinel policies and the mesh's intentions and CA
+        /// stay in place of the backup's.
+        "KeepsAccess" keeps_access: bool = empty,
+        /// The backup of the state that the restore has replaced. Empty in a dry run.
+        "UndoFile" undo_file: String = empty,
+        /// The name of the server that has that file.
+        "UndoServer" undo_server: String = empty,
         /// How many of the backup's variables cannot be read, because their root key is missing.
         "UnreadableVariables" unreadable_variables: u64,
     }
     /// One object that differs in a backup.
     Change as "RestoreChange" {
-        /// `comes back`, `changes` or `goes`.
+        /// `comes back`, `changes`, `goes` or, for a variable, `stays`.
         "Effect" effect: String,
-        /// The id of a job or a volume, or a token's accessor id.
+        /// The id of a job or a volume, a variable's path, or a token's accessor id.
         "ID" id: String,
-        /// `job`, `token` or `volume`.
+        /// Such as `job`, `token`, `variable` or `volume`.
         "Kind" kind: String,
         /// Empty for a token.
         "Namespace" namespace: String,

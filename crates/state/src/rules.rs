@@ -188,9 +188,15 @@ pub(crate) enum Rule {
     /// A newer version that a restore keeps running counts as stable. Before, an automatic revert passed over it to the
     /// backup's version.
     KeptVersionsAreStable,
+    /// A claim that an operator has released stays so through a restore or a rise of the level. Before, each made it again.
+    ReleasedClaimsStayReleased,
 }
 
 impl Rule {
+    pub(crate) fn holds_at(self, level: FeatureLevel) -> bool {
+        level >= self.level()
+    }
+
     fn level(self) -> FeatureLevel {
         use Rule::*;
         match self {
@@ -277,6 +283,7 @@ impl Rule {
             | KeptVersionsAreStable
             | DataPassesInTurn
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
+            ReleasedClaimsStayReleased => FeatureLevel::RELEASE_0_7,
         }
     }
 }

@@ -31,7 +31,7 @@ impl World {
         let steps = [
             RestoreStep::Begin { id },
             RestoreStep::Part { id, number: 0, rows },
-            RestoreStep::Commit { id, parts: 1, digest },
+            RestoreStep::Commit { id, parts: 1, digest, kept: Default::default() },
         ];
         for command in commands.into_iter().chain(steps.map(|step| Command::Restore { step })) {
             self.store(Envelope { trace: String::new(), now_ns: self.now_ns, command });

@@ -1,6 +1,6 @@
 //! RestoreKeepsServing for jobs that have changed since the backup, and what the commands say about a restore.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tests::eventually::eventually;
 
 use crate::setups::job_file::{block, of_type, service, update};
@@ -156,22 +156,67 @@ async fn a_group_that_only_the_kept_version_has_is_replaced() {
 }
 
 #[tokio::test]
-async fn a_restore_names_the_deleted_tokens_that_work_again() {
+async fn a_restore_gives_no_access_back_unless_it_is_asked_to() {
     let site = Site::with_acls().await;
+    let policy = |rules: &str| json!({ "Name": "team", "Rules": format!("node {{ policy = {rules:?} }}") });
     let leaked = site.put("/v1/acl/token", json!({ "Name": "leaked", "Type": "management" })).await;
+    site.put("/v1/acl/policy/team", policy("write")).await;
     let (client, url) = (site.cluster.client(), site.cluster.address(0) + "/v1/operator/snapshot");
     let backup = client.get(&url).send().await.unwrap().bytes().await.unwrap();
-    site.cluster
-        .delete(0, &format!("/v1/acl/token/{}", leaked["AccessorID"].as_str().unwrap()))
-        .await
-        .unwrap();
-    for (suffix, tokens) in [("/dry-run", 1), ("?report=true", 2)] {
-        let answer = client.put(url.clone() + suffix).body(backup.clone()).send().await.unwrap();
-        let report: serde_json::Value = answer.json().await.unwrap();
+    let restore = async |suffix: &str, file: Vec<u8>| -> Value {
+        client.put(url.clone() + suffix).body(file).send().await.unwrap().json().await.unwrap()
+    };
+    let access = async || {
+        let rules = site.get("/v1/acl/policy/team").await["Rules"].to_string();
+        (site.list("/v1/acl/tokens").await.len(), rules.contains("write"))
+    };
+    site.put("/v1/acl/policy/team", policy("read")).await;
+    let before_the_revocation = restore("?report=true", backup.to_vec()).await["UndoFile"].take();
+    let path = format!("/v1/acl/token/{}", leaked["AccessorID"].as_str().unwrap());
+    site.cluster.delete(0, &path).await.unwrap();
+
+    // The second file is of a past that a restore has undone.
+    for file in [backup.to_vec(), std::fs::read(before_the_revocation.as_str().unwrap()).unwrap()] {
+        let report = restore("?report=true", file).await;
+        assert_eq!((&report["KeepsAccess"], access().await), (&json!(true), (1, false)), "{report}");
+    }
+    for (suffix, expected) in [("/dry-run?", (1, false)), ("?report=true&", (2, true))] {
+        let report = restore(&format!("{suffix}restore_access=true"), backup.to_vec()).await;
         let change = &report["Changes"][0];
         assert_eq!((&change["Note"], &change["Revoked"]), (&json!("leaked"), &json!(true)), "{report}");
-        assert_eq!(site.list("/v1/acl/tokens").await.len(), tokens);
+        assert_eq!(access().await, expected);
     }
+}
+
+#[tokio::test]
+async fn a_job_that_runs_on_keeps_its_variables_and_a_restore_can_be_undone() {
+    let mut site = Site::start(0).await;
+    site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;
+    site.prints("namespace apply other", 0, "").await;
+    site.prints("var put rotated word=old", 0, "").await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    site.prints("namespace apply shop", 0, "").await;
+    for place in ["-namespace shop nomad/jobs/db", "-namespace other unused", "-force rotated"] {
+        site.prints(&format!("var put {place} word=new"), 0, "").await;
+    }
+    let volume = block("volume \"v\"", r#"type = "host", source = "v""#);
+    site.write("db.hcl", &service("db").with(update("max_parallel = 1")).with(volume).text());
+    site.prints("job run -namespace shop db.hcl", 0, "").await;
+
+    let (_, listed) = site.command("operator snapshot restore -dry-run -no-key backup").await;
+    for (path, effect) in [("nomad/jobs/db", "stays"), ("unused", "goes"), ("rotated", "changes")] {
+        assert!(listed.lines().any(|line| line.contains(path) && line.contains(effect)), "{path}: {listed}");
+    }
+    let (status, said) = site.command("operator snapshot restore -no-key backup").await;
+    assert_eq!(status, 0, "{said}");
+    site.prints("var get -item word -namespace shop nomad/jobs/db", 0, "new").await;
+    site.prints("var get -item word -namespace other unused", 1, "not found").await;
+    site.prints("var get -item word rotated", 0, "old").await;
+
+    let undo = said.split_whitespace().find(|word| word.contains("/before-restore/")).expect(&said);
+    site.prints(&format!("operator snapshot restore -no-key {undo}"), 0, "").await;
+    site.prints("var get -item word -namespace other unused", 0, "new").await;
+    site.prints("var get -item word rotated", 0, "new").await;
 }
 
 #[tokio::test]

@@ -124,6 +124,11 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ),
     ("purge", Boolean, "If true, also delete the job and its versions."),
     ("report", Boolean, "If true, respond with what has changed, as the dry run does."),
+    (
+        "restore_access",
+        Boolean,
+        "If true, the backup's tokens and rules of access count, also those that were revoked since.",
+    ),
     ("region", Text, "The region that responds. A request for another region is forwarded."),
     ("related", Boolean, "If true, include the evaluations before and after this one."),
     (

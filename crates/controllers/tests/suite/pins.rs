@@ -5,8 +5,10 @@ mod site;
 use model::alloc::SHUTTING_DOWN;
 use model::condition::ConditionKind;
 use model::job::{UpdateStrategy, VolumeRequest};
-use model::{AllocUpdate, ClientStatus, DrainStrategy, Job, TaskRunState, TaskState};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job, TaskRunState, TaskState};
 use scheduler::explain::{data_warnings, explain, job_condition, signs};
+use state::command::restore::{Kept, chain};
+use state::{Command, RestoreStep, RestoredRow};
 
 use site::{Site, changed, db, key};
 
@@ -193,6 +195,27 @@ fn a_canary_is_neither_an_empty_copy_nor_a_second_writer_unasked() {
         site.run(changed(job));
         assert_eq!(site.running(), expected);
     }
+}
+
+#[test]
+fn a_released_claim_stays_released_through_an_upgrade_and_the_restore_of_a_later_backup() {
+    let mut site = Site::at_level(FeatureLevel::OLDEST_SERVED, db(|_| {}));
+    assert_eq!(site.claims(), "0a");
+    site.release();
+    site.apply(Command::RaiseFeatureLevel { tenure: 1, level: FeatureLevel::KNOWN });
+    assert_eq!(site.claims(), "");
+
+    let rows = Vec::from_iter(site.cluster.state.rows().map(|(key, value)| RestoredRow::new(&key, value)));
+    let (id, digest) = (site.cluster.seed(), chain(&[], &rows));
+    for step in [
+        RestoreStep::Begin { id },
+        RestoreStep::Part { id, number: 0, rows },
+        RestoreStep::Commit { id, parts: 1, digest, kept: Kept::default() },
+    ] {
+        site.cluster.apply(Command::Restore { step });
+    }
+    assert!(site.cluster.state.awaits_nodes());
+    assert_eq!(site.claims(), "");
 }
 
 #[test]

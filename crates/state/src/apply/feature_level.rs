@@ -15,11 +15,11 @@ impl Tx<'_> {
         }
         if level > self.state.feature_level {
             let had_named_leaves = self.has_rule(Rule::MeshNamesFollowTheirUse);
-            self.state.feature_level = level;
+            let before = std::mem::replace(&mut self.state.feature_level, level);
             if !had_named_leaves && self.has_rule(Rule::MeshNamesFollowTheirUse) {
                 self.keep_todays_leaves();
             }
-            self.adapt_rows();
+            self.adapt_rows(before);
             if self.has_rule(Rule::StatusesFollowTheLevel) {
                 let pending = self
                     .state
@@ -31,8 +31,8 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// Brings rows that were written at a lower level in line with the state's level.
-    pub(super) fn adapt_rows(&mut self) {
+    /// Brings rows that were written at the level `before` in line with the state's level.
+    pub(super) fn adapt_rows(&mut self, before: FeatureLevel) {
         if self.has_rule(Rule::DeploymentsCountWhatRuns) {
             self.recount_deployments();
             self.absent.extend(self.state.nodes().map(|node| node.id));
@@ -40,7 +40,10 @@ impl Tx<'_> {
         if self.has_rule(Rule::NodesShowTheirVersion) {
             self.show_versions();
         }
-        if self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) {
+        // In rows that have had claims, a missing one is one that an operator has released.
+        let has_its_claims = Rule::ProtectedGroupsKeepTheirVolumes.holds_at(before)
+            && self.has_rule(Rule::ReleasedClaimsStayReleased);
+        if self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) && !has_its_claims {
             self.pin_all_jobs();
         }
     }

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use model::RootKey;
 use model::id::Seed;
+use model::{Namespace, RootKey};
 
 use super::Tx;
 use crate::Rule;
-use crate::command::restore::{RestorePart, RestoreStep, RestoredRow, chain};
+use crate::command::restore::{Kept, RestorePart, RestoreStep, RestoredRow, chain};
 use crate::outcome::answer::Answer;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
@@ -30,7 +30,7 @@ impl Tx<'_> {
                 Ok(())
             }
             RestoreStep::Part { id, number, rows } => self.take_part(*id, *number, rows),
-            RestoreStep::Commit { id, parts, digest } => self.finish_restore(*id, *parts, digest),
+            RestoreStep::Commit { id, parts, digest, kept } => self.finish_restore(*id, *parts, digest, kept),
             RestoreStep::Abandon { id } => {
                 if self.restoring(*id) {
                     self.discard_restore();
@@ -68,7 +68,7 @@ impl Tx<'_> {
         Ok(())
     }
 
-    fn finish_restore(&mut self, id: Seed, parts: u64, digest: &[u8]) -> Result<(), Refusal> {
+    fn finish_restore(&mut self, id: Seed, parts: u64, digest: &[u8], kept: &Kept) -> Result<(), Refusal> {
         if !self.restoring(id) {
             return Err(Refusal::RestoreInterrupted);
         }
@@ -87,7 +87,7 @@ impl Tx<'_> {
         // Fence off pending commands, which are based on the replaced state.
         restored.tenure = self.state.tenure.max(restored.tenure).saturating_add(1);
         // The level belongs to the servers that run now, not to those that saved the snapshot.
-        restored.feature_level = self.state.feature_level;
+        let saved_level = std::mem::replace(&mut restored.feature_level, self.state.feature_level);
         restored.restore.clear();
         // A copy of another cluster must not claim that one's place in its federation.
         restored.cluster.regions = self.state.cluster.regions.clone();
@@ -101,11 +101,32 @@ impl Tx<'_> {
         self.keep_root_keys(keys);
         self.keep_membership(&replaced, saved_index);
         self.ensure_built_ins();
-        self.adapt_rows();
+        self.keep_of_present(&replaced, kept);
+        self.adapt_rows(saved_level);
         if takes_over {
             self.begin_takeover(&replaced, saved_index);
         }
         Ok(())
+    }
+
+    fn keep_of_present(&mut self, replaced: &State, kept: &Kept) {
+        if kept.access {
+            self.state.acl = replaced.acl.clone();
+            self.state.mesh = replaced.mesh.clone();
+            self.state.cluster.sentinel_policies = replaced.cluster.sentinel_policies.clone();
+        }
+        for namespace in &kept.new_variables_in {
+            for variable in replaced.variables_with_prefix(Some(namespace), "") {
+                if !self.state.has_namespace(namespace) {
+                    // Only a namespace with a quota can be refused.
+                    let _ =
+                        self.put_namespace(&Namespace { name: namespace.clone(), ..Namespace::default() });
+                }
+                if self.state.variable(namespace, &variable.path).is_none() {
+                    self.state.variables.put(variable.clone());
+                }
+            }
+        }
     }
 
     /// Keeps the cluster's existing keys and its active key, because the servers may lack the secrets of the snapshot's

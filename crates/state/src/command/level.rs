@@ -6,6 +6,7 @@ use super::Command;
 use super::job_operation::JobOperation;
 use super::membership::MembershipChange;
 use super::operation::Operation;
+use super::restore::RestoreStep;
 
 impl Command {
     /// The level that the state must have before this command is proposed. A server below it cannot read the command, or
@@ -14,6 +15,9 @@ impl Command {
         match self {
             // The state cannot have the level yet. The leader asks the members instead.
             Command::BeginTenure { .. } | Command::RaiseFeatureLevel { .. } => FeatureLevel::FIRST,
+            Command::Restore { step: RestoreStep::Commit { kept, .. } } if !kept.is_nothing() => {
+                FeatureLevel::RELEASE_0_7
+            }
             Command::Operate { operation } => operation.needs_level(),
             Command::OperateJob {
                 operation:

@@ -3,6 +3,8 @@
 //!
 //! Variants and fields are frozen once released.
 
+use std::collections::BTreeSet;
+
 use model::codec::{digest, encode};
 use serde::{Deserialize, Serialize};
 
@@ -32,9 +34,28 @@ pub enum RestoreStep {
         /// [`chain`] over all parts.
         #[serde(with = "serde_bytes")]
         digest: Vec<u8>,
+        #[serde(default, skip_serializing_if = "Kept::is_nothing")]
+        kept: Kept,
     },
     /// Discards the parts of a failed restore.
     Abandon { id: Seed },
+}
+
+/// What a restore takes from the state that it replaces. The rows are read when the restore commits, so that it loses no
+/// revocation that was acknowledged during its upload.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Kept {
+    /// All that says who may do what: the ACL objects, the Sentinel policies, and the mesh's intentions and CA.
+    pub access: bool,
+    /// In these namespaces, the variables that the backup lacks.
+    pub new_variables_in: BTreeSet<String>,
+}
+
+impl Kept {
+    pub fn is_nothing(&self) -> bool {
+        *self == Kept::default()
+    }
 }
 
 /// A row of a snapshot.

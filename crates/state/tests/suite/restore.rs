@@ -61,7 +61,7 @@ fn send(state: &mut State, parts: &[Vec<RestoredRow>]) -> RestoreStep {
         step(state, RestoreStep::Part { id: ID, number, rows: rows.clone() });
     }
     let digest = parts.iter().fold(Vec::new(), |before, rows| chain(&before, rows));
-    RestoreStep::Commit { id: ID, parts: parts.len() as u64, digest }
+    RestoreStep::Commit { id: ID, parts: parts.len() as u64, digest, kept: Default::default() }
 }
 
 pub(crate) fn restore(state: &mut State, backup: &State) {
@@ -121,7 +121,7 @@ fn an_incomplete_restore_changes_nothing() {
     };
     // A part is missing.
     let RestoreStep::Commit { digest, .. } = send(&mut state, &whole[1..]) else { unreachable!() };
-    let commit = RestoreStep::Commit { id: ID, parts: whole.len() as u64, digest };
+    let commit = RestoreStep::Commit { id: ID, parts: whole.len() as u64, digest, kept: Default::default() };
     assert!(matches!(outcome(step(&mut state, commit)), Refusal::RestoreRefused { .. }));
     assert_eq!(content(&state), before);
     // The parts are out of order.

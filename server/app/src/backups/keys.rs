@@ -71,7 +71,7 @@ impl Keys<'_> {
     }
 
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
-    fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
+    pub(super) fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
         let held = state.root_keys().filter_map(|root_key| self.app.keystore.get(&root_key.id));
         let sealed: Option<_> = held
             .flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.app.mint, secrets.file())))

@@ -3,6 +3,7 @@
 
 mod report;
 mod takeover;
+mod undo;
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -10,9 +11,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::snapshot::RestoreReport;
+use model::FeatureLevel;
 use model::id::Seed;
 use snapshot_file::{SnapshotArchive, SnapshotError, SnapshotKey};
-use state::command::restore::chain;
+use state::command::restore::{Kept, chain};
 use state::{Command, Outcome, Refusal, RestoreStep, RestoredRow};
 use tokio::sync::mpsc;
 
@@ -42,14 +44,25 @@ impl<E: Into<ApiError>> From<E> for RestoreError {
     }
 }
 
+/// What a caller asks of a restore.
+pub struct RestoreOrder<'a> {
+    pub file: Arc<File>,
+    pub keys: &'a [SnapshotKey],
+    /// The backup's tokens and rules count also where these servers have taken access away since.
+    pub restores_access: bool,
+}
+
+struct Examined {
+    report: RestoreReport,
+    kept: Kept,
+    /// The files of the snapshot's root keys.
+    root_keys: BTreeSet<Vec<u8>>,
+}
+
 impl Backups<'_> {
     /// Checks the snapshot in a file as a restore does, and says what that would change.
-    pub async fn preview_restore(
-        self,
-        file: Arc<File>,
-        keys: &[SnapshotKey],
-    ) -> Result<RestoreReport, ApiError> {
-        Ok(self.examine(SnapshotArchive::of(file), keys).await?.0)
+    pub async fn preview_restore(self, order: RestoreOrder<'_>) -> Result<RestoreReport, ApiError> {
+        Ok(self.examine(&order).await?.report)
     }
 
     /// Restores the snapshot in a file. Returns the resulting state index and what has changed. Runs to completion even
@@ -58,12 +71,10 @@ impl Backups<'_> {
     /// A caller that does not read the report would take a restore without the variables for a success, so it is refused.
     pub async fn restore(
         self,
-        file: Arc<File>,
-        keys: &[SnapshotKey],
+        order: RestoreOrder<'_>,
         reads_report: bool,
     ) -> Result<(u64, RestoreReport), ApiError> {
-        let archive = SnapshotArchive::of(file);
-        let (report, root_keys) = self.examine(archive.clone(), keys).await?;
+        let Examined { mut report, kept, root_keys } = self.examine(&order).await?;
         if report.unreadable_variables > 0 && !reads_report {
             return Err(ApiError::BadRequest(format!(
                 "nothing was restored: {} of the snapshot's variables could not be read, because it was saved without \
@@ -72,9 +83,16 @@ impl Backups<'_> {
                 report.unreadable_variables
             )));
         }
+        report.undo_file = self.save_present(order.keys).await.map_err(|error| {
+            ApiError::Internal(format!(
+                "nothing was restored, because the present state cannot be saved: {error}"
+            ))
+        })?;
+        report.undo_server.clone_from(&self.app.options.raft.name);
+        tracing::info!(file = report.undo_file, "saved the present state before a restore");
         self.app.keys().take_root_keys(root_keys).await?;
-        let app = self.app.shared();
-        let work = runtime::task::spawn(async move { app.backups().restore_checked(archive).await });
+        let (app, archive) = (self.app.shared(), SnapshotArchive::of(order.file));
+        let work = runtime::task::spawn(async move { app.backups().restore_checked(archive, &kept).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
         for token in report.changes.iter().filter(|change| change.revoked) {
             tracing::warn!(
@@ -89,28 +107,40 @@ impl Backups<'_> {
         Ok((index, report))
     }
 
-    /// Changes nothing. Also returns the files of the snapshot's root keys.
-    async fn examine(
-        self,
-        archive: SnapshotArchive,
-        keys: &[SnapshotKey],
-    ) -> Result<(RestoreReport, BTreeSet<Vec<u8>>), ApiError> {
+    /// Changes nothing.
+    async fn examine(self, order: &RestoreOrder<'_>) -> Result<Examined, ApiError> {
+        // What the restore keeps must not come from a state that lacks acknowledged writes.
+        self.app.catch_up().await?;
         let (now, cluster, now_ns) = (self.app.state(), self.app.raft.cluster_id(), self.app.clock.now_ns());
+        let (archive, restores_access) = (SnapshotArchive::of(order.file.clone()), order.restores_access);
         let read = runtime::task::spawn_blocking(move || {
             let saved = archive.state()?;
+            let is_own = cluster.as_ref().is_some_and(|own| saved.descends_from(own));
             let knows_since = now.saved_by(cluster).comes_after(&saved);
-            let changes = report::changes(&now, &saved, knows_since, now_ns).into();
-            Ok((changes, !knows_since || now.awaits_nodes(), saved, archive.sealed_keys()?))
+            let mut kept = Kept::default();
+            if now.has_level(FeatureLevel::RELEASE_0_7) {
+                // Access has outlasted the earlier restores here, so these servers know it also after an undone backup.
+                kept.access = (knows_since || is_own) && !restores_access;
+                kept.new_variables_in = report::namespaces_that_run_on(&now, &saved);
+            }
+            let report = RestoreReport {
+                changes: report::changes(&now, &saved, &kept, knows_since || is_own, now_ns).into(),
+                incomplete: !knows_since || now.awaits_nodes(),
+                keeps_access: kept.access,
+                ..RestoreReport::default()
+            };
+            Ok((report, kept, saved, archive.sealed_keys()?))
         });
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
-        let (changes, incomplete, saved, sealed) =
+        let (report, kept, saved, sealed) =
             read.await.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
         self.app.servers().require_level(saved.feature_level(), "this snapshot").await?;
-        let (root_keys, unreadable_variables) = self.app.keys().open_root_keys(&saved, &sealed, keys).await?;
-        Ok((RestoreReport { changes, incomplete, unreadable_variables }, root_keys))
+        let (root_keys, unreadable_variables) =
+            self.app.keys().open_root_keys(&saved, &sealed, order.keys).await?;
+        Ok(Examined { report: RestoreReport { unreadable_variables, ..report }, kept, root_keys })
     }
 
-    async fn restore_checked(self, archive: SnapshotArchive) -> Result<u64, ApiError> {
+    async fn restore_checked(self, archive: SnapshotArchive, kept: &Kept) -> Result<u64, ApiError> {
         let _only_one = self
             .app
             .restoring
@@ -118,7 +148,7 @@ impl Backups<'_> {
             .map_err(|_held| ApiError::Internal("another snapshot is being restored".to_owned()))?;
         let id = self.app.seed();
         tracing::info!(restore = %id.0, "restoring a snapshot");
-        let restored = self.restore_as(id, &archive).await;
+        let restored = self.restore_as(id, &archive, kept).await;
         match &restored {
             Ok(index) => {
                 tracing::warn!(restore = %id.0, index, "a snapshot was restored");
@@ -136,9 +166,9 @@ impl Backups<'_> {
         restored
     }
 
-    async fn restore_as(self, id: Seed, archive: &SnapshotArchive) -> Result<u64, ApiError> {
+    async fn restore_as(self, id: Seed, archive: &SnapshotArchive, kept: &Kept) -> Result<u64, ApiError> {
         for _ in 0..TRIES {
-            match self.try_restore(id, archive.clone()).await {
+            match self.try_restore(id, archive.clone(), kept).await {
                 Ok(index) => return Ok(index),
                 Err(RestoreError::Failed(error)) => return Err(error),
                 Err(RestoreError::PartsDiscarded) => {
@@ -149,7 +179,7 @@ impl Backups<'_> {
         Err(interrupted())
     }
 
-    async fn try_restore(self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
+    async fn try_restore(self, id: Seed, archive: SnapshotArchive, kept: &Kept) -> Result<u64, RestoreError> {
         self.step(RestoreStep::Begin { id }).await?;
         let (sender, mut parts) = mpsc::channel(PARTS_AHEAD);
         let reading = runtime::task::spawn_blocking(move || read_parts(&archive, &sender));
@@ -161,7 +191,7 @@ impl Backups<'_> {
         }
         let read = reading.await.map_err(|error| ApiError::Internal(error.to_string()))?;
         read.map_err(|error| ApiError::Internal(format!("the snapshot could not be read again: {error}")))?;
-        self.step(RestoreStep::Commit { id, parts: number, digest }).await
+        self.step(RestoreStep::Commit { id, parts: number, digest, kept: kept.clone() }).await
     }
 
     /// Commits one step, retrying while the proposal queue is full.

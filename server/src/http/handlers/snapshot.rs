@@ -1,6 +1,5 @@
 //! Handlers that save the whole cluster state to one file and restore it.
 
-use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
@@ -16,6 +15,7 @@ use tokio_util::io::ReaderStream;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{Found, barrier, indexed, read};
+use app::backups::restore::RestoreOrder;
 use app::requests::caller::require;
 use app::requests::error::ApiError;
 use app::requests::message::{Body, Request, Response};
@@ -75,8 +75,8 @@ fn lists_the_capability(app: &HttpApp, request: &Request) -> bool {
 /// Replaces the state with an uploaded snapshot.
 pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let wants_report = request.params.flag("report")?;
-    let (index, report) =
-        app.backups().restore(uploaded(request)?, &keys(app, request).await?, wants_report).await?;
+    let keys = keys(app, request).await?;
+    let (index, report) = app.backups().restore(order(request, &keys)?, wants_report).await?;
     let response = match wants_report {
         true => request.respond(&report).with_header("x-nomad-index", index),
         false => Response::written(index),
@@ -86,7 +86,8 @@ pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 /// This has a path of its own, because an older server would ignore a parameter and restore.
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let report = app.backups().preview_restore(uploaded(request)?, &keys(app, request).await?).await?;
+    let keys = keys(app, request).await?;
+    let report = app.backups().preview_restore(order(request, &keys)?).await?;
     Ok(request.respond(&report))
 }
 
@@ -95,9 +96,11 @@ pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     read(app, request, &TABLES, |state, _| Found::new(app::backups::restore::status(state))).await
 }
 
-fn uploaded(request: &Request) -> Result<Arc<File>, ApiError> {
+fn order<'a>(request: &Request, keys: &'a [SnapshotKey]) -> Result<RestoreOrder<'a>, ApiError> {
     let file = request.upload.as_ref().map(|upload| upload.file());
-    file.ok_or_else(|| ApiError::BadRequest("the request body must contain the snapshot".to_owned()))
+    let file =
+        file.ok_or_else(|| ApiError::BadRequest("the request body must contain the snapshot".to_owned()))?;
+    Ok(RestoreOrder { file, keys, restores_access: request.params.flag("restore_access")? })
 }
 
 /// The operator's snapshot keys, from the request and from the configuration.

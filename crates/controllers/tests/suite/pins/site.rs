@@ -6,7 +6,7 @@ use model::alloc::task_state::TaskState;
 use model::id::{AllocId, JobKey, NodeId};
 use model::job::{ReschedulePolicy, VolumeRequest};
 use model::node::{DriverInfo, HostVolume, NodeEvent, NodeResources};
-use model::{AllocUpdate, ClientStatus, DrainStrategy, Job, Node, NodeStatus, Task, TaskGroup};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, FeatureLevel, Job, Node, NodeStatus, Task, TaskGroup};
 use state::{Command, Operation};
 use test_cluster::{Checks, Cluster, Setup};
 
@@ -60,8 +60,12 @@ pub(super) struct Site {
 
 impl Site {
     pub(super) fn with(job: Job) -> Site {
+        Site::at_level(FeatureLevel::KNOWN, job)
+    }
+
+    pub(super) fn at_level(level: FeatureLevel, job: Job) -> Site {
         let mut site =
-            Site { cluster: Cluster::new(Setup { checks: Checks::Invariants, ..Setup::default() }) };
+            Site { cluster: Cluster::new(Setup { level, checks: Checks::Invariants, ..Setup::default() }) };
         site.join("a");
         site.run(job);
         site.join("b");

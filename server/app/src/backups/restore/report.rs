@@ -1,17 +1,26 @@
 //! Says what a restore changes, and what the servers have found on the nodes since.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::snapshot::{Change, Kept, RestoreStatus, Stopped, WaitingJob};
 use model::Job;
 use model::machine::MachineRefusal;
+use sorting::Inserted;
 use state::State;
+use state::command::restore::Kept as KeptOfPresent;
 
 const COMES_BACK: &str = "comes back";
+const GOES: &str = "goes";
 
-/// The jobs, tokens, volumes and rules of the mesh that differ from a backup's. `knows_since` says that the state
-/// has the backup's past, so that a token which it lacks was deleted.
-pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64) -> Vec<Change> {
+/// The jobs, tokens, variables, volumes and rules of the mesh that differ from a backup's. `knows_since` says that the
+/// state has the backup's past, so that a token which it lacks was deleted.
+pub(super) fn changes(
+    now: &State,
+    saved: &State,
+    kept: &KeptOfPresent,
+    knows_since: bool,
+    now_ns: i64,
+) -> Vec<Change> {
     let mut changes = Vec::new();
     let jobs =
         [now, saved].map(|state| state.jobs().map(|(key, job, _)| ((key.namespace(), key.id()), &**job)));
@@ -22,7 +31,8 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
         let outlook = if change.effect == COMES_BACK { "" } else { taken_over(now, saved, sides[0]) };
         changes.push(Change { note: versions + outlook, ..change });
     }
-    let tokens = [now, saved].map(|state| {
+    let with_access = if kept.access { now } else { saved };
+    let tokens = [now, with_access].map(|state| {
         let valid = state
             .acl()
             .tokens
@@ -37,12 +47,41 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
             ..change
         });
     }
+    changes.extend(of_variables([now, saved], kept, knows_since));
     let volumes = [now, saved]
         .map(|state| state.csi_volumes("*", "").map(|volume| ((&*volume.namespace, &*volume.id), &**volume)));
     changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
-    changes.extend(of_mesh([now, saved]));
+    changes.extend(of_mesh([now, with_access]));
     changes.extend(of_membership(now, saved, now_ns));
     changes
+}
+
+/// The namespaces with a job whose present allocations the restore leaves running. No rule says which variables such a
+/// job needs, because a template can compute their paths.
+pub(super) fn namespaces_that_run_on(now: &State, saved: &State) -> BTreeSet<String> {
+    let running = now.jobs().filter(|(key, job, _)| {
+        now.allocs_of_job(key).any(|alloc| !alloc.terminal()) && !taken_over(now, saved, job).is_empty()
+    });
+    running.map(|(_, job, _)| job.namespace.clone()).inserted()
+}
+
+fn of_variables(states: [&State; 2], kept: &KeptOfPresent, knows_since: bool) -> Vec<Change> {
+    let variables = states.map(|state| {
+        state.variables_with_prefix(None, "").into_iter().map(|one| ((&*one.namespace, &*one.path), &**one))
+    });
+    let all = differences("variable", variables, |one, other| one.modify_index == other.modify_index);
+    // On new servers every variable comes back.
+    let news = all.map(|(change, _)| change).filter(|change| knows_since || change.effect != COMES_BACK);
+    let told =
+        news.map(|change| match change.effect == GOES && kept.new_variables_in.contains(&change.namespace) {
+            true => Change {
+                effect: "stays".to_owned(),
+                note: "a job of its namespace runs on".to_owned(),
+                ..change
+            },
+            false => change,
+        });
+    told.collect()
 }
 
 /// The machines and join tokens that a restore adds. It takes none away.
@@ -126,7 +165,7 @@ fn differences<'a, T: 'a>(
         let effect = match pair {
             [Some(now), Some(saved)] if are_equal(now, saved) => return None,
             [Some(_), Some(_)] => "changes",
-            [Some(_), None] => "goes",
+            [Some(_), None] => GOES,
             [None, _] => COMES_BACK,
         };
         let [kind, namespace, id, effect] = [kind, namespace, id, effect].map(str::to_owned);

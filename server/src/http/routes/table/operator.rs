@@ -180,18 +180,19 @@ pub(super) const ROWS: &[Row] = rows! {
         query("stale").answers(&[Bytes]);
     /// Restore a snapshot
     ///
-    /// Replaces the whole state of the cluster, including its tokens.
+    /// Saves the present state on the leader, and replaces it. Servers that know what has happened since the backup keep
+    /// their tokens and rules of access, unless `restore_access` is set.
     ///
     /// - 400: The body is empty, or variables would be unreadable and `report` is not set.
     Put "/v1/operator/snapshot" Write [Management] => snapshot::restore(),
-        query("report").takes_bytes();
+        query("report restore_access").takes_bytes();
     /// Try a restore
     ///
     /// Checks the snapshot and its key as a restore does, and changes nothing. Nomad does not have this endpoint.
     ///
     /// - 400: The body is no snapshot, or the key is wrong.
     Put "/v1/operator/snapshot/dry-run" Write [Management] => snapshot::dry_run(),
-        no_query().takes_bytes().answers(&[Json(RestoreReport::schema)]);
+        query("restore_access").takes_bytes().answers(&[Json(RestoreReport::schema)]);
     /// Read what the last restore has found on the nodes
     ///
     /// Nomad does not have this endpoint.
