@@ -190,6 +190,8 @@ pub(crate) enum Rule {
     KeptVersionsAreStable,
     /// A claim that an operator has released stays so through a restore or a rise of the level. Before, each made it again.
     ReleasedClaimsStayReleased,
+    /// The purge of a node evaluates the jobs that wait for its volumes. Before, they went on waiting.
+    PurgesEndTheWaitForVolumes,
 }
 
 impl Rule {
@@ -283,7 +285,7 @@ impl Rule {
             | KeptVersionsAreStable
             | DataPassesInTurn
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
-            ReleasedClaimsStayReleased => FeatureLevel::RELEASE_0_7,
+            ReleasedClaimsStayReleased | PurgesEndTheWaitForVolumes => FeatureLevel::RELEASE_0_7,
         }
     }
 }

@@ -59,6 +59,12 @@ impl World {
         self.disks.released.extend(allocs.map(|alloc| alloc.id));
     }
 
+    /// A forced purge of a node gives up all that its machine has.
+    pub(crate) fn give_up_volumes_on(&mut self, machine: &str) {
+        let own = self.disks.directories.iter_mut().filter(|((name, _), _)| name == machine);
+        own.for_each(|(_, directory)| directory.is_given_up = true);
+    }
+
     /// After a restore, no job gets a new volume until an operator has purged the nodes that will never report.
     pub(crate) fn purge_dead_nodes_after_restore(&mut self) {
         let is_late = |id: &NodeId| self.state.node(*id).is_some_and(|node| node.owes_inventory);

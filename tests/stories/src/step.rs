@@ -65,8 +65,12 @@ impl World {
                 self.machines.push(Machine::new(id, name, words));
                 self.register_machine(self.machines.len() - 1);
             }
-            "drain" | "undrain" | "silence" | "back" | "die" | "eligible" | "ineligible" | "purge-node" => {
+            "drain" | "undrain" | "silence" | "back" | "die" | "eligible" | "ineligible" | "purge-node"
+            | "force-purge" => {
                 if let Some(at) = self.machines.iter().position(|machine| machine.node.name == name) {
+                    if verb == "force-purge" {
+                        self.give_up_volumes_on(name);
+                    }
                     self.change_node(verb, at, words.next().map_or(0, number));
                 }
             }
@@ -166,7 +170,7 @@ impl World {
             {
                 return;
             }
-            "purge-node" => {
+            "purge-node" | "force-purge" => {
                 // The servers cannot reach a node that they have forgotten.
                 machine.last_away_ns = now_ns;
                 Command::Operate { operation: Operation::PurgeNode { node_id, seed } }

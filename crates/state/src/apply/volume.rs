@@ -1,11 +1,13 @@
 //! Checks and claims dynamic host volumes for a plan, and deletes claims.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use model::id::{AllocId, JobKey, NodeId, Seed};
 use model::node::VolumeClaim;
 use model::plan::{Placement, Plan};
-use model::{Allocation, EvalStatus, JobStatus, Node, Trigger};
+use model::{Allocation, EvalStatus, Job, JobStatus, Node, Trigger};
+use sorting::Inserted;
 
 use super::Tx;
 use super::node_evals::is_active;
@@ -81,6 +83,26 @@ impl Tx<'_> {
         let due = jobs.filter(|job| job.brings_volumes() && self.state.may_make_own_volumes(job));
         for job in due.cloned().collect::<Vec<_>>() {
             self.evaluate(&job, Trigger::Reconnect);
+        }
+    }
+
+    /// A node is gone with its claims, so the jobs that those have kept from other nodes try again.
+    pub(in crate::apply) fn evaluate_jobs_that_awaited(&mut self, node: &Node) {
+        if node.volume_claims.is_empty() || !self.has_rule(Rule::PurgesEndTheWaitForVolumes) {
+            return;
+        }
+        let claims = node.volume_claims.iter();
+        let claimants: BTreeSet<_> = claims.map(|claim| (&*claim.namespace, &*claim.job_id)).inserted();
+        // An evaluation that is still under way may have seen the claims.
+        let open: BTreeSet<JobKey> =
+            self.state.evals().filter(|eval| !eval.terminal()).map(|eval| eval.job_key()).inserted();
+        // Periodic and dispatched runs have their parent's volumes.
+        let has_claim = |job: &&Arc<Job>| {
+            [&*job.id, job.registered_id()].iter().any(|id| claimants.contains(&(&*job.namespace, id)))
+        };
+        let due = open.iter().filter_map(|key| self.state.job(key)).filter(has_claim);
+        for job in Vec::from_iter(due.cloned()) {
+            self.evaluate(&job, Trigger::NodeUpdate);
         }
     }
 
@@ -166,7 +188,7 @@ impl Tx<'_> {
 }
 
 /// The volumes that an allocation brings together with this one, which it cannot leave one at a time.
-fn volumes_beside(job: &model::Job, volume: &str) -> Vec<String> {
+fn volumes_beside(job: &Job, volume: &str) -> Vec<String> {
     let index = model::alloc::index_in(volume).unwrap_or(0);
     let of_groups = job.task_groups.iter().map(|group| Vec::from_iter(group.own_volumes(index)));
     of_groups.filter(|names| names.iter().any(|name| name == volume)).flatten().collect()

@@ -65,3 +65,13 @@ fn after_a_restore_a_job_stays_with_the_volume_that_it_has_used_last() {
     story.run("db brings");
     story.until("db", "its start on the newer data", |db| nodes(db) == ["n1"]);
 }
+
+#[test]
+fn a_job_goes_on_at_once_when_the_node_of_its_volume_is_given_up() {
+    let mut story = Script::start(1);
+    story.deploy("db brings");
+    story.steps("node n2, die n1, wait 100");
+    waits_with(&mut story, "is on n1, which is down");
+    story.steps("force-purge n1, wait 2");
+    assert_eq!(nodes(&story.see("db")), ["n2"]);
+}

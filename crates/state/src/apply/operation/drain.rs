@@ -209,6 +209,7 @@ impl Tx<'_> {
         if let Some(node) = self.state.drop_node(id) {
             self.follow_plugins(Some(&node), None);
             self.tell_of_host_volumes(Some(&node), None);
+            self.evaluate_jobs_that_awaited(&node);
             let owed_inventory = node.owes_inventory;
             self.events.push(Event::NodeRemoved(node));
             if owed_inventory {
