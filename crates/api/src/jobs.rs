@@ -13,6 +13,10 @@ use crate::time::Flag;
 shape! {
     /// A job to register, and how.
     RegisterRequest as "JobRegisterRequest" {
+        /// The names of the warnings about lost data that are meant: `drops-data` and `volume-not-kept`. With this list,
+        /// even an empty one, a version with another such warning is refused. Without it, only one that drops a job's own
+        /// volume is. Nomad does not have this.
+        "Accept" accept: Option<Vec<String>> = empty,
         /// If true, the job is registered only if `JobModifyIndex` is still that of the stored job.
         "EnforceIndex" enforce_index: Flag,
         /// The priority of the evaluation, from 1 to 100. With 0, it is the job's.

@@ -14,7 +14,7 @@ pub mod unused_keys;
 mod volumes;
 
 use model::job::LifecycleHook;
-use model::job::mistake::{MISTAKES_MAX, Mistake, Owner};
+use model::job::mistake::{Effect, MISTAKES_MAX, Mistake, Owner};
 use model::{Job, Task, TaskGroup};
 
 use ports::GroupPorts;
@@ -94,6 +94,20 @@ impl Review<'_> {
     ) {
         if self.has_room(is_fatal) {
             self.mistakes.push(owner.mistake(is_fatal, steps, &problem()));
+        }
+    }
+
+    fn add_effect(
+        &mut self,
+        effect: Effect,
+        owner: Owner<'_>,
+        steps: &[&str],
+        problem: impl FnOnce() -> String,
+    ) {
+        // No number of harmless warnings may hide one that asks for consent.
+        let is_first = self.mistakes.iter().all(|mistake| Effect::named(&mistake.name) != Some(effect));
+        if is_first || self.has_room(false) {
+            self.mistakes.push(effect.naming(owner.mistake(false, steps, &problem())));
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use driver_options::docker::Options;
 use driver_options::docker::values::Volume;
 use model::TaskGroup;
-use model::job::mistake::Owner;
+use model::job::mistake::{Effect, Owner};
 use sorting::Inserted;
 
 use crate::{Review, TaskReview, UPLOAD};
@@ -40,7 +40,7 @@ impl TaskReview<'_, '_> {
                 } else {
                     "For data that may be lost, write a path below local/".to_owned()
                 };
-                self.warn(&["config", "volumes"], || {
+                self.review.add_effect(Effect::VolumeNotKept, self.owner(), &["config", "volumes"], || {
                     format!(
                         "the volume {source:?} is a new, empty directory of each allocation, so the data in \
                          {target} is lost at the next update. To keep it, give the group a volume block \

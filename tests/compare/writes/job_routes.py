@@ -34,7 +34,7 @@ REGISTRATION = [
 
 JOBS = [
     *(
-        Route(name, stocks.SUBMITTED, {"Job": CHANGED}, REGISTRATION, {"Force": OWN, "?attach": OWN})
+        Route(name, stocks.SUBMITTED, {"Job": CHANGED}, REGISTRATION, {"Accept": OWN, "Force": OWN, "?attach": OWN})
         for name in ("PUT /v1/jobs", "PUT /v1/job/{job}")
     ),
     Route(

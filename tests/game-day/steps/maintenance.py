@@ -88,7 +88,7 @@ def replace_a_server(shop):
     shop.second.renew_membership(old)
     shop.sh(releasing_command(warning, "etcd"), "y\n")
     shop.second.member_has_moved(old, new)
-    shop.sh(f"drover volume delete -type host {volume['ID']}")
+    shop.sh(f"drover volume delete -y -type host {volume['ID']}")
     shop.remove(old)
 
 
@@ -141,7 +141,7 @@ def move_the_database(shop):
             shop.second.deploy(job, flags="-detach")
         shop.deploy()
         for old, _ in volumes.values():
-            shop.sh(f"drover volume delete -type host {old['ID']}")
+            shop.sh(f"drover volume delete -y -type host {old['ID']}")
         shop.sh(f"drover node eligibility -enable {source.name}")
     assert shop.database_host() is target
 

@@ -39,7 +39,7 @@ def run_staging(shop):
     assert {shop.visitor.page(host.public, STAGING, "/orders") for host in shop.members} == {""}
     shop.sh("drover job stop -purge -namespace staging shop; drover var purge -namespace staging nomad/jobs/shop")
     volume = shop.get("/v1/volumes?type=host&namespace=staging")[0]["ID"]
-    eventually("a free volume", lambda: shop.sh(f"drover volume delete -type host -namespace staging {volume}"))
+    eventually("a free volume", lambda: shop.sh(f"drover volume delete -y -type host -namespace staging {volume}"))
     eventually("one database", lambda: sum(len(host.task_processes(POSTGRES)) for host in shop.members) == 1)
     shop.databases = 1
     shop.sh("drover intention delete staging-web staging-db")

@@ -77,6 +77,83 @@ async fn a_release_that_drops_something_in_use_needs_consent() {
 }
 
 #[tokio::test]
+async fn no_version_starts_without_its_data_unless_the_request_accepts_that() {
+    let site = Site::start(1).await;
+    create_volume(&site, "data", "client1").await;
+    let own = |label: &str| block(&format!("volume {label:?}"), "type = \"host\", create = true");
+    // Only a job's own volume is unknown to Nomad, whose clients therefore go on with a warning for the others.
+    for (id, before, after, api_refuses) in [
+        ("own", service("own").with(own("data")), service("own").with(own("renamed")).text(), true),
+        ("host", service("host").with(uses("data")), service("host").text(), false),
+        (
+            "disk",
+            service("disk").migrating(),
+            service("disk").migrating().text().replace("\"g\"", "\"h\""),
+            false,
+        ),
+    ] {
+        start(&site, id, &before).await;
+        site.write("job.hcl", &after);
+        for flags in ["", "-yes ", "-accept=drops-host "] {
+            site.prints(&format!("job run -detach {flags}job.hcl"), 1, "add -accept=drops-data").await;
+        }
+        assert_eq!(site.get(&format!("/v1/job/{id}")).await["Version"], 0);
+        let job = site.put("/v1/jobs/parse", json!({ "JobHCL": after })).await;
+        match site.cluster.put(0, "/v1/jobs", &json!({ "Job": job })).await {
+            Ok(answer) => assert!(!api_refuses && answer.to_string().contains("[drops-data]"), "{answer}"),
+            Err(refusal) => assert!(api_refuses && refusal.to_string().contains("Accept"), "{refusal}"),
+        }
+        site.prints("job run -detach -accept=drops-data job.hcl", 0, "successful").await;
+        assert_eq!(site.get(&format!("/v1/job/{id}")).await["Version"], 1);
+    }
+}
+
+#[tokio::test]
+async fn a_volume_that_is_written_as_in_compose_needs_consent() {
+    let site = Site::start(0).await;
+    let config = json!({ "image": "db:1", "volumes": ["pgdata:/data"] });
+    let group = json!({ "Name": "g", "Tasks": [{ "Name": "t", "Driver": "docker", "Config": config }] });
+    site.write("job.json", &json!({ "Job": { "ID": "db", "TaskGroups": [group] } }).to_string());
+    site.prints("job run -detach -json job.json", 1, "add -accept=volume-not-kept").await;
+    assert!(site.list("/v1/jobs").await.is_empty());
+    let (status, screen) = at_terminal(&site.cluster, "job run -detach -json job.json", "y").await;
+    assert!(status == 0 && screen.contains("Submit it anyway?"), "{screen}");
+    site.prints("job run -detach -json -accept=volume-not-kept job.json", 0, "successful").await;
+}
+
+#[tokio::test]
+async fn the_data_of_a_stopped_or_purged_job_is_deleted_only_after_a_question() {
+    let site = Site::start(1).await;
+    create_volume(&site, "data", "client1").await;
+    create_volume(&site, "unused", "client1").await;
+    start(&site, "db", &service("db").with(uses("data"))).await;
+    start(&site, "own", &service("own").with(block("volume \"files\"", "type = \"host\", create = true")))
+        .await;
+    site.prints("job stop db", 0, "").await;
+    site.prints("job stop -purge own", 0, "").await;
+    let volumes = async || site.list("/v1/volumes?type=host").await;
+    let id = volumes().await[0]["ID"].as_str().unwrap().to_owned();
+    site.prints(&format!("volume delete -y -type host {}", &id[..8]), 1, "give the whole ID").await;
+    for (name, job) in [("data", "db"), ("default/own/files", "own")] {
+        let line = format!("volume delete -type host {name}");
+        site.prints(&line, 1, "add -y").await;
+        let (status, screen) = at_terminal(&site.cluster, &line, "n").await;
+        assert!(status == 1 && screen.contains(&format!("the data of the job {job:?}")), "{screen}");
+    }
+    assert_eq!(volumes().await.len(), 3);
+    assert_eq!(at_terminal(&site.cluster, "volume delete -type host data", "y").await.0, 0);
+    site.prints("volume delete -type host unused", 0, "Successfully").await;
+    eventually("the deletion", async || {
+        match site.command("volume delete -y -type host default/own/files").await {
+            (0, _) => Ok(()),
+            (_, text) => Err(text),
+        }
+    })
+    .await;
+    assert!(volumes().await.is_empty());
+}
+
+#[tokio::test]
 async fn a_plan_names_the_job_that_has_a_volume_a_host_a_service_or_a_port() {
     let site = Site::start(1).await;
     create_volume(&site, "db_data", "client1").await;

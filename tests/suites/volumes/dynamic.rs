@@ -65,7 +65,7 @@ async fn a_volume_outlives_its_agent_and_is_deleted_only_when_unused() {
     let lines = format!("node_id = {}\nhost_path = {}", made["NodeID"], own["HostPath"]);
     volume(&cluster, "register", "same", &lines).await.unwrap();
 
-    let delete = |name| attempt(&cluster, 0, &["volume", "delete", "-type", "host", name]);
+    let delete = |name| attempt(&cluster, 0, &["volume", "delete", "-y", "-type", "host", name]);
     for (name, stays) in [("same", true), ("own", false)] {
         delete(name).unwrap();
         assert_eq!(Path::new(own["HostPath"].as_str().unwrap()).exists(), stays);

@@ -12,6 +12,7 @@ mod init;
 mod register;
 mod snapshot;
 mod status;
+mod writers;
 
 use crate::definition::Command;
 use crate::http::ApiClient;

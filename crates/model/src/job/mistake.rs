@@ -10,7 +10,7 @@ wire! {
     Mistake as "JobMistake" {
         /// True if every node would refuse the task.
         "Fatal" is_fatal: bool,
-        /// The name with which `-accept` passes it, such as `drops-host`. Only warnings about the cluster have one.
+        /// The name with which `-accept` passes it, such as `drops-host`. Only warnings about what may be meant have one.
         "Name" name: String = empty,
         /// The blocks and the key in a job file, such as `group:web`, `task:app`, `template:2`, `data:7`. After the colon
         /// comes a block's label, or its number among those of its type, or a line of a key's text. Numbers begin at 1.
@@ -24,6 +24,7 @@ wire! {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
     DropsData,
+    VolumeNotKept,
     DropsHost,
     DropsRestriction,
     DropsService,
@@ -38,8 +39,9 @@ pub enum Effect {
 }
 
 impl Effect {
-    const NAMES: [(Effect, &str); 12] = [
+    const NAMES: [(Effect, &str); 13] = [
         (Effect::DropsData, "drops-data"),
+        (Effect::VolumeNotKept, "volume-not-kept"),
         (Effect::DropsHost, "drops-host"),
         (Effect::DropsRestriction, "drops-restriction"),
         (Effect::DropsService, "drops-service"),
@@ -53,7 +55,7 @@ impl Effect {
         (Effect::TraefikTags, "traefik-tags"),
     ];
 
-    pub fn names() -> [&'static str; 12] {
+    pub fn names() -> [&'static str; 13] {
         Self::NAMES.map(|(_, name)| name)
     }
 
@@ -61,22 +63,33 @@ impl Effect {
         Self::NAMES.into_iter().find(|(_, own)| *own == name).map(|(effect, _)| effect)
     }
 
+    /// True if a task would start on an empty directory in place of its data. `job run` refuses that unless it is accepted.
+    pub fn loses_data(self) -> bool {
+        matches!(self, Effect::DropsData | Effect::VolumeNotKept)
+    }
+
+    /// The names of those that [lose data](Effect::loses_data).
+    pub fn names_of_losses() -> impl Iterator<Item = &'static str> {
+        Self::NAMES.into_iter().filter(|(effect, _)| effect.loses_data()).map(|(_, name)| name)
+    }
+
     /// True if a person is asked first, because data or visitors are at stake.
     pub fn needs_consent(self) -> bool {
-        matches!(
-            self,
-            Effect::DropsData
-                | Effect::DropsHost
-                | Effect::DropsRestriction
-                | Effect::SharesData
-                | Effect::SharesHost
-        )
+        self.loses_data()
+            || matches!(
+                self,
+                Effect::DropsHost | Effect::DropsRestriction | Effect::SharesData | Effect::SharesHost
+            )
     }
 
     /// The warning for a group, which may be one that the version has removed.
     pub fn mistake(self, group: &str, problem: &str) -> Mistake {
+        self.naming(Owner { group, task: None }.mistake(false, &[], problem))
+    }
+
+    /// Gives a warning this effect's name.
+    pub fn naming(self, plain: Mistake) -> Mistake {
         let name = Self::NAMES.into_iter().find(|(effect, _)| *effect == self).map_or("", |(_, name)| name);
-        let plain = Owner { group, task: None }.mistake(false, &[], problem);
         Mistake { name: name.to_owned(), text: format!("{} [{name}]", plain.text), ..plain }
     }
 }

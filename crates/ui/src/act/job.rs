@@ -22,7 +22,9 @@ pub(super) fn run(cx: &Context) -> Result<String, Interrupt> {
 
 /// Registers a job unless it has changed since `index`.
 fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt> {
+    // The person has seen the plan against that version, with its warnings.
     let body = json!({
+        "Accept": Vec::from_iter(model::job::mistake::Effect::names_of_losses()),
         "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index
     });
     let call = Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body);

@@ -94,6 +94,7 @@ impl Jobs<'_> {
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mut mistakes = self.mistakes(caller, &job, dropped);
         mistakes.extend(effects::losses(&self.app.state(), caller, &job));
+        effects::require_consent(&self.app.state(), &job, &mistakes, request.accept.as_deref())?;
         let mut warnings =
             [texts(&mistakes), own_warnings, failed, self.retry_warning(caller, &job)].concat();
         warnings.extend(too_large);

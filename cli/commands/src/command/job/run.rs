@@ -51,7 +51,7 @@ flags! {
         _consul_namespace: Option<String> = value("namespace"),
         /// Display full identifiers
         verbose: bool,
-        /// Do not ask at a terminal about a task that cannot start, or about data or a host name that the job drops or shares
+        /// Do not ask at a terminal about a task that cannot start, or about data or a host name that the job drops or shares. To drop data, add -accept
         yes: bool,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
@@ -100,8 +100,10 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         .ok()
         .filter(|job| job.parameterized_job.is_none())
         .and_then(|job| view::job::next_launch(&job, now_ns()));
-    let body = request(args, &job, &submission)?;
-    look_ahead(&client, console, args, &job, &warnings).await?;
+    let mut body = request(args, &job, &submission)?;
+    if look_ahead(&client, console, args, &job, &warnings).await? == Consent::Given {
+        body["Accept"] = Effect::names_of_losses().collect();
+    }
     let query = args.attach.then_some(attach::CHECK_RIGHTS);
     let (answer, _) = client
         .put::<_, RegisterResponse>("/v1/jobs", query.as_slice(), &body)
@@ -125,6 +127,13 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
 }
 
+#[derive(PartialEq, Eq)]
+enum Consent {
+    /// A person has read the warnings, and has said yes.
+    Given,
+    NotAsked,
+}
+
 /// Plans the job in each of its regions, for `-strict`, for a person at a terminal, and to learn what it shares.
 async fn look_ahead(
     client: &ApiClient,
@@ -132,10 +141,10 @@ async fn look_ahead(
     args: &JobRun,
     job: &Value,
     warnings: &job_file::Warnings,
-) -> Result<(), Failure> {
+) -> Result<Consent, Failure> {
     let may_ask = !args.yes && console.terminal() && std::io::stdin().is_terminal();
     if !may_ask && !args.strictness.strict && !may_share(job) {
-        return Ok(());
+        return Ok(Consent::NotAsked);
     }
     let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
     let body = json!({ "Force": args.force, "Job": job, "PolicyOverride": args.policy_override });
@@ -168,10 +177,10 @@ async fn look_ahead(
         verdict?;
         return console
             .confirm(&format!("{} Submit it anyway?", question.unwrap_or_default()), "Cancelling job run")?
-            .then_some(())
+            .then_some(Consent::Given)
             .ok_or_else(|| Failure::new("Job not updated"));
     }
-    Ok(())
+    Ok(Consent::NotAsked)
 }
 
 /// True if the job has data or a host name, which another job may have too.
@@ -219,6 +228,7 @@ fn request(args: &JobRun, job: &Value, submission: &JobSubmission) -> Result<Val
     let index = args.check_index.as_deref().filter(|text| !text.is_empty());
     let index = index.map(|text| parse_index("check-index", text)).transpose()?;
     Ok(json!({
+        "Accept": Vec::from_iter(args.strictness.accepted()),
         "Job": job, "Submission": submission, "EnforceIndex": index.is_some(), "JobModifyIndex": index.unwrap_or(0),
         "Force": args.force, "PreserveCounts": args.preserve_counts, "PreserveResources": args.preserve_resources,
         "PolicyOverride": args.policy_override, "EvalPriority": args.eval_priority.unwrap_or(0),

@@ -108,6 +108,28 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Fai
     only(&found, prefix).map(str::to_owned)
 }
 
+/// Finds a volume by its whole ID or name. A prefix could be that of another volume once the wanted one is gone.
+pub(super) async fn find_exactly(client: &ApiClient, given: &str) -> Result<DynamicVolume, Failure> {
+    let listed: Vec<DynamicVolume> = volumes(client, "host", given, &[])
+        .await
+        .map_err(|e| Failure::because("Error listing host volumes", &e))?;
+    let (mut exact, others): (Vec<_>, Vec<_>) =
+        listed.into_iter().partition(|volume| volume.name == given || volume.id == given);
+    let similar = others.iter().find(|volume| !given.is_empty() && volume.id.starts_with(given));
+    if let Some(DynamicVolume { id, name, .. }) = similar.filter(|_| exact.is_empty()) {
+        return Err(Failure::new(format!(
+            "Error deleting volume: give the whole ID or name to delete its data, as {id:?} for the volume {name:?}"
+        )));
+    }
+    match exact.len() {
+        0 | 1 => only(&exact, given).map(drop).map(|()| exact.remove(0)),
+        _ => Err(Failure::new(format!(
+            "Several volumes have that name, so give the whole ID\n\n{}",
+            crate::find::first_rows(&table(&exact, true))
+        ))),
+    }
+}
+
 /// The ID of the only match.
 pub(super) fn only<'a>(found: &'a [DynamicVolume], prefix: &str) -> Result<&'a str, Failure> {
     match found {

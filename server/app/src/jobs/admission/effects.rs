@@ -6,13 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::footprint::{DataUse, Footprint, Use, called_names};
 use api::ingress;
-use model::Job;
 use model::job::data::Store;
 use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
+use model::{Job, TaskGroup};
 use sorting::Inserted;
 use state::State;
 
 use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
 use crate::requests::reader::Source;
 
 /// The most overlaps of one kind that are told.
@@ -25,14 +26,52 @@ pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> 
     found
 }
 
-fn losses_in_use(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
-    let Some(old) = state.job(&job.key()).filter(|old| !job.stop && has_run(state, old)) else {
-        return Vec::new();
+/// Refuses a version that loses data without the request's consent. `accepted` is `None` for a client that knows nothing
+/// of that, such as Nomad's. It only gets warnings, unless the job's own volume is at stake, which Nomad does not have.
+pub(crate) fn require_consent(
+    state: &State,
+    job: &Job,
+    mistakes: &[Mistake],
+    accepted: Option<&[String]>,
+) -> Result<(), ApiError> {
+    let is_refused = |mistake: &&Mistake| match (Effect::named(&mistake.name), accepted) {
+        (Some(effect), Some(names)) => effect.loses_data() && !names.contains(&mistake.name),
+        (Some(Effect::DropsData), None) => drops_own_volume(state, job),
+        _ => false,
     };
-    // Many pipelines submit a job that has not changed.
-    if old.task_groups == job.task_groups {
-        return Vec::new();
+    let refused = Vec::from_iter(mistakes.iter().filter(is_refused));
+    if refused.is_empty() {
+        return Ok(());
     }
+    let names: BTreeSet<&str> = refused.iter().map(|mistake| mistake.name.as_str()).inserted();
+    let (names, texts) =
+        (Vec::from_iter(names), refused.iter().map(|mistake| format!("\n* {}", mistake.text)));
+    Err(ApiError::BadRequest(format!(
+        "this version can start without its data, so nothing was changed:{}\nIf that is meant, add -accept={}, or \
+         \"Accept\": {names:?} to a request of the API",
+        String::from_iter(texts),
+        names.join(",")
+    )))
+}
+
+fn drops_own_volume(state: &State, job: &Job) -> bool {
+    let Some(old) = replaced_by(state, job) else { return false };
+    let after = Footprint::of(job);
+    Footprint::of(old).data.iter().any(|(words, used)| {
+        matches!(used.data.store, Store::HostVolume { request, .. } if request.create)
+            && !after.data.contains_key(words)
+    })
+}
+
+/// The stored version, if this one can take something away from it.
+fn replaced_by<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
+    let old = state.job(&job.key()).filter(|old| !job.stop && has_run(state, old))?;
+    // Many pipelines submit a job that has not changed.
+    (old.task_groups != job.task_groups).then_some(old)
+}
+
+fn losses_in_use(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
+    let Some(old) = replaced_by(state, job) else { return Vec::new() };
     let mut found = losses_of(state, old, job);
     if !caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
         // Without these, `-strict` would pass for a token that may not read what it takes away.
@@ -57,6 +96,7 @@ fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
                 .map(|why| Effect::DropsData.mistake(used.group, &why)),
         );
     }
+    found.extend(lost_disks(old, job));
     let live = Vec::from_iter(state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()));
     let groups: BTreeSet<&str> = live.iter().map(|alloc| alloc.task_group.as_str()).inserted();
     // Only a node knows which host a tag with a variable asks for.
@@ -109,6 +149,17 @@ fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
     }
     found.truncate(MISTAKES_MAX);
     found
+}
+
+/// A sticky disk passes only to an allocation of the same group.
+fn lost_disks<'a>(old: &'a Job, job: &'a Job) -> impl Iterator<Item = Mistake> {
+    let lasts = |group: &&TaskGroup| group.data().iter().any(|data| matches!(data.store, Store::Disk { .. }));
+    // Each run of batch work begins with an empty disk anyway.
+    let groups = old.task_groups.iter().filter(lasts).filter(|_| !old.kind.runs_to_completion());
+    groups.filter(move |before| job.group(&before.name).filter(lasts).is_none()).map(|before| {
+        let why = "the present version keeps the group's ephemeral_disk, and this one does not, so its files are deleted";
+        Effect::DropsData.mistake(&before.name, why)
+    })
 }
 
 /// The allocations of a stopped job may have been collected.

@@ -23,7 +23,7 @@ impl Strictness {
         self.accepted().any(|name| name == mistake.name)
     }
 
-    fn accepted(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn accepted(&self) -> impl Iterator<Item = &str> {
         self.accept.iter().flat_map(|names| names.split(','))
     }
 
