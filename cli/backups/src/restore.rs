@@ -18,8 +18,8 @@ const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
 
 const CANNOT_KNOW: &str = "These servers do not know what has happened since the backup, so they cannot list the jobs \
-    that were registered or changed since. A restore stops each job that the backup \
-    lacks, unless it has data. Dispatches that were queued since are lost.";
+    that were registered or changed since. A restore stops each job that the backup lacks, unless it has data. \
+    Dispatches that were queued since are lost.";
 
 flags! {
     #[derive(Debug)]

@@ -85,7 +85,7 @@ impl Verdict {
             }
             (Question::Switch, _) => (0, "This cluster can switch to Drover."),
             (Question::Upgrade, Some(Weight::Stops)) => {
-                (2, "Mend what would not work before you restart an agent.")
+                (2, "Fix what would not work before you restart an agent.")
             }
             (Question::Upgrade, Some(_)) => (0, "Go through the list above before you restart an agent."),
             (Question::Upgrade, None) => (0, "None of them shows that the upgrade would affect it."),
