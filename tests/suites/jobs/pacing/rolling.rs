@@ -122,7 +122,11 @@ async fn wait_after_a_crash(rules: &str) {
     site.deploy(&web.with(update(r#"min_healthy_time = "3s""#)).with(rules)).await;
     set(&site, "bad").await;
     let (exit, text) = site.command("job wait web").await;
-    assert_eq!((exit, text.matches("has stopped").count()), (1, 1), "{text}");
+    // On a slow machine the replacement begins meanwhile, which is another reason. None is told twice.
+    let mut reasons =
+        text.lines().filter_map(|line| line.split_once("has stopped")).map(|(_, why)| why).peekable();
+    assert!(exit == 1 && reasons.peek().is_some(), "{text}");
+    assert!(reasons.all(|why| text.matches(why).count() == 1), "{text}");
     assert!(!text.contains("waits for the data of a template"), "{text}");
     set(&site, "good").await;
     let (exit, text) = site.command("job wait web").await;

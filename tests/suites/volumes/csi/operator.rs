@@ -95,7 +95,7 @@ pub(super) async fn a_wait_shows_everywhere_and_can_be_ended(site: &Site) {
         &format!("alloc status {}", alloc["ID"].as_str().unwrap()),
         "CSI Volumes: ID Read Only v false",
     );
-    for line in ["volume delete stuck", "volume deregister -force stuck", "volume detach stuck client1"] {
+    for line in ["volume delete -y stuck", "volume deregister -force stuck", "volume detach stuck client1"] {
         refuses(site, line, "volume in use");
     }
 
@@ -132,7 +132,7 @@ pub(super) async fn a_deletion_that_may_have_begun_is_not_forgotten(site: &Site)
     let volume = csi::volume("doomed", "dirs", ONE_WRITER);
     site.create(&volume).await;
     site.fault("Delete", "doomed", "fail 7");
-    refuses(site, "volume delete doomed", "PERMISSION_DENIED");
+    refuses(site, "volume delete -y doomed", "PERMISSION_DENIED");
     site.create(&volume).await;
 
     site.fault("Delete", "doomed", "stall");
@@ -148,10 +148,10 @@ pub(super) async fn a_deletion_that_may_have_begun_is_not_forgotten(site: &Site)
 
     site.create(&volume).await;
     site.fault("Delete", "doomed", NOT_FOUND);
-    refuses(site, "volume delete doomed", "its data may be gone");
+    refuses(site, "volume delete -y doomed", "its data may be gone");
     says(site, "volume status doomed", "It is being deleted");
     site.fault("Delete", "doomed", "");
-    says(site, "volume delete doomed", "Successfully deleted");
+    says(site, "volume delete -y doomed", "Successfully deleted");
 }
 
 pub(super) async fn a_volume_in_use_is_neither_purged_nor_expanded_offline(site: &Site) {
