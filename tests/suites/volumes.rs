@@ -4,4 +4,5 @@ pub(crate) mod csi;
 mod dynamic;
 mod handover;
 mod kept_writers;
+mod of_images;
 mod own;

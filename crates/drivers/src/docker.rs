@@ -24,6 +24,7 @@ mod image_gc;
 mod image_load;
 mod image_pull;
 mod image_user;
+mod image_volumes;
 mod infra;
 mod labels;
 mod launch;
@@ -64,8 +65,8 @@ use bollard::models::ContainerInspectResponse;
 use driver_options::ConfigError;
 pub(crate) use driver_options::docker::NAME;
 use driver_options::docker::Options;
+use futures::FutureExt;
 use futures::future::BoxFuture;
-use futures::{FutureExt, TryFutureExt};
 use model::node::DriverInfo;
 use model::{AllocId, NodeId};
 use serde_json::Value;
@@ -79,7 +80,7 @@ use crate::exec_process::ExecProcess;
 use crate::task_parent::TaskParent;
 use description::Description;
 pub use end_node::EndNodeError;
-use engine::{Engine, ListedContainer};
+use engine::{Engine, Listed};
 use handle::ContainerPolicy;
 use image_gc::ImageGc;
 use image_pull::{Images, PullTimeouts};
@@ -316,7 +317,14 @@ impl Driver for Docker {
         task: &'a TaskConfig,
         progress: &'a Progress,
     ) -> BoxFuture<'a, Result<(), StartFailure>> {
-        self.fetch(task, progress).map_err(|failure| self.worded(failure)).boxed()
+        async move {
+            self.fetch(task, progress).await.map_err(|failure| self.worded(failure))?;
+            for warning in self.volume_warnings(task).await.unwrap_or_default() {
+                report(progress, &warning);
+            }
+            Ok(())
+        }
+        .boxed()
     }
 
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<Arc<dyn TaskHandle>, StartFailure>> {
@@ -352,7 +360,7 @@ impl Driver for Docker {
 
     fn end_all(&self, alloc: AllocId) -> BoxFuture<'_, ()> {
         async move {
-            let (removal, chosen) = (Removal::of_alloc(&self.engine, alloc), |_: &ListedContainer| true);
+            let (removal, chosen) = (Removal::of_alloc(&self.engine, alloc), |_: &Listed| true);
             // If the engine has never responded, there are no containers to remove later.
             if removal.now(&chosen).await.is_err() && self.seen.load(Ordering::Relaxed) {
                 removal.later(chosen);
@@ -367,8 +375,7 @@ impl Driver for Docker {
                 return;
             }
             let (removal, known) = (Removal::of(&self.engine, self.node_id), known.clone());
-            let unknown =
-                move |found: &ListedContainer| found.alloc.parse().is_ok_and(|id| !known.contains(&id));
+            let unknown = move |found: &Listed| found.alloc.parse().is_ok_and(|id| !known.contains(&id));
             if removal.now(&unknown).await.is_err() {
                 // Containers created after this point belong to allocations that are not in `known` yet.
                 let now_s = now_ns() / 1_000_000_000;

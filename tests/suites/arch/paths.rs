@@ -50,6 +50,7 @@ const BY_PATH: &[&str] = &[
     "crates/drivers/src/docker/data_dirs.rs",
     "crates/drivers/src/docker/devices.rs",
     "crates/drivers/src/docker/hosts.rs",
+    "crates/drivers/src/docker/image_volumes.rs",
     "crates/drivers/src/docker/log_copy/gap.rs",
     "crates/drivers/src/docker/log_copy/replaced.rs",
     "crates/drivers/src/docker/mount_probe.rs",

@@ -39,6 +39,10 @@ impl Docker {
             self.engine.stop(&container.id, END_TIMEOUT_SECONDS).await?;
             self.engine.remove(&container.id).await
         });
-        futures::future::try_join_all(ended).await.map(drop)
+        futures::future::try_join_all(ended).await?;
+        for volume in self.engine.volumes(node, alloc).await? {
+            self.engine.remove_volume(&volume.id).await?;
+        }
+        Ok(())
     }
 }

@@ -1,13 +1,14 @@
 //! A client for the Docker engine, which may start after the agent and may restart at any time.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use bollard::Docker;
 use bollard::errors::Error;
 use bollard::models::ContainerInspectResponse;
 use bollard::query_parameters::{
-    InspectContainerOptions, ListContainersOptions, RemoveContainerOptions, StopContainerOptions,
-    WaitContainerOptions,
+    InspectContainerOptions, ListContainersOptions, ListVolumesOptions, RemoveContainerOptions,
+    RemoveVolumeOptions, StopContainerOptions, WaitContainerOptions,
 };
 use futures::StreamExt;
 
@@ -79,14 +80,21 @@ pub(super) struct End {
     pub(super) unseen: bool,
 }
 
-/// A container of this node.
+/// A container or a volume of this node.
 #[derive(Debug, Clone)]
-pub(super) struct ListedContainer {
+pub(super) struct Listed {
     pub(super) id: String,
-    /// The allocation id from the container's label.
+    /// The allocation id from its label.
     pub(super) alloc: String,
     /// Creation time, seconds since 1970.
     pub(super) created_s: i64,
+}
+
+/// Filters a list by the node and the allocation, unless one is empty.
+fn by_labels(node: &str, alloc: &str) -> Option<HashMap<String, Vec<String>>> {
+    let wanted = [(NODE_ID, node), (ALLOC_ID, alloc)].into_iter().filter(|(_, id)| !id.is_empty());
+    let labels: Vec<_> = wanted.map(|(label, id)| format!("{label}={id}")).collect();
+    Some(HashMap::from([("label".to_owned(), labels)]))
 }
 
 impl Engine {
@@ -113,17 +121,37 @@ impl Engine {
 
     /// The containers that Drover has made on this node; of one allocation, or of all when `alloc` is empty.
     /// An empty `node` stands for any.
-    pub(super) async fn containers(&self, node: &str, alloc: &str) -> Result<Vec<ListedContainer>, Error> {
-        let wanted = [(NODE_ID, node), (ALLOC_ID, alloc)].into_iter().filter(|(_, id)| !id.is_empty());
-        let labels: Vec<_> = wanted.map(|(label, id)| format!("{label}={id}")).collect();
-        let filters = std::collections::HashMap::from([("label".to_owned(), labels)]);
-        let options = ListContainersOptions { all: true, filters: Some(filters), ..Default::default() };
+    pub(super) async fn containers(&self, node: &str, alloc: &str) -> Result<Vec<Listed>, Error> {
+        let options =
+            ListContainersOptions { all: true, filters: by_labels(node, alloc), ..Default::default() };
         let found = self.client()?.list_containers(Some(options)).await.or_else(in_dockers_words)?;
         let found = found.into_iter().filter_map(|container| {
             let alloc = container.labels.filter(|labels| are_own(labels, node))?.remove(ALLOC_ID)?;
-            Some(ListedContainer { id: container.id?, alloc, created_s: container.created.unwrap_or(0) })
+            Some(Listed { id: container.id?, alloc, created_s: container.created.unwrap_or(0) })
         });
         Ok(found.collect())
+    }
+
+    /// The same for the volumes that stand in for an image's `VOLUME`s. The id of each is its name.
+    pub(super) async fn volumes(&self, node: &str, alloc: &str) -> Result<Vec<Listed>, Error> {
+        let options = ListVolumesOptions { filters: by_labels(node, alloc) };
+        let found = self.client()?.list_volumes(Some(options)).await?.volumes.unwrap_or_default();
+        let found =
+            found.into_iter().filter(|volume| are_own(&volume.labels, node)).filter_map(|mut volume| {
+                let created = volume.created_at.and_then(|text| text.parse::<jiff::Timestamp>().ok());
+                let (alloc, created_s) =
+                    (volume.labels.remove(ALLOC_ID)?, created.unwrap_or_default().as_second());
+                Some(Listed { id: volume.name, alloc, created_s })
+            });
+        Ok(found.collect())
+    }
+
+    /// A missing volume is not an error.
+    pub(super) async fn remove_volume(&self, name: &str) -> Result<(), Error> {
+        match self.client()?.remove_volume(name, None::<RemoveVolumeOptions>).await {
+            Err(error) if status(&error) == Some(404) => Ok(()),
+            other => other,
+        }
     }
 
     /// Stops a container, killing it after `timeout_seconds`. A stopped or missing container is not an error.

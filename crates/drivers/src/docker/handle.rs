@@ -15,6 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 use workdir::TaskDirs;
 
 use super::engine::{End, Engine, explain, pid_of, runs, status, with_retry};
+use super::image_volumes::hidden;
 use super::log_copy::{self, Output};
 use super::log_driver::LineEnds;
 use super::stop_note;
@@ -102,6 +103,9 @@ impl Container {
             if let Some(copying) = copying {
                 // A copy that was aborted is over too.
                 let _ = copying.await;
+            }
+            if let Some(ended) = &found.container {
+                hidden::hold(&waiting, &own_labels.owner, &own_labels.task, ended).await;
             }
             let image = found.container.as_ref().and_then(|found| found.image.clone());
             let mut exit = ExitResult { output_lost: !*is_whole.borrow(), ..result(found) };

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bollard::auth::DockerCredentials;
+use bollard::models::ImageInspect;
 use bollard::query_parameters::{CreateImageOptions, InspectImageOptions};
 use driver_options::docker::Login;
 use futures::StreamExt;
@@ -108,10 +109,15 @@ async fn stream(engine: &Engine, image: &str, login: Option<Login>, pause: Durat
 
 /// The id of a local image, if it exists. Waits for a restarting engine.
 pub(super) async fn find(engine: &Engine, image: &str) -> Result<Option<String>, String> {
+    Ok(inspect(engine, image).await?.and_then(|found| found.id))
+}
+
+/// `None` if the engine lacks the image.
+pub(super) async fn inspect(engine: &Engine, image: &str) -> Result<Option<ImageInspect>, String> {
     match with_retry(|| async { engine.client()?.inspect_image(image, None::<InspectImageOptions>).await })
         .await
     {
-        Ok(found) => Ok(found.id),
+        Ok(found) => Ok(Some(found)),
         Err(error) if status(&error) == Some(404) => Ok(None),
         Err(error) => Err(explain(&error)),
     }

@@ -54,8 +54,8 @@ impl Docker {
         Ok(ids.and_then(|(uid, gid)| first_uid.checked_add(uid).zip(first_gid.checked_add(gid))))
     }
 
-    /// Only a container shows an image's files. This one never starts.
-    async fn read_accounts(&self, task: &TaskConfig, image: &str) -> Result<[String; 2], Error> {
+    /// Only a container shows an image's files. This one never starts, and the caller removes it by the returned name.
+    pub(super) async fn create_probe(&self, task: &TaskConfig, image: &str) -> Result<String, Error> {
         let name = format!(
             "drover_accounts_{:x}",
             BuildHasherDefault::<DefaultHasher>::new().hash_one((task.owner.alloc_id, &task.label))
@@ -73,6 +73,11 @@ impl Docker {
         self.engine.remove(&name).await?;
         let options = CreateContainerOptions { name: Some(name.clone()), ..Default::default() };
         self.engine.client()?.create_container(Some(options), body).await?;
+        Ok(name)
+    }
+
+    async fn read_accounts(&self, task: &TaskConfig, image: &str) -> Result<[String; 2], Error> {
+        let name = self.create_probe(task, image).await?;
         let (users, groups) =
             (self.read_file(&name, "/etc/passwd").await, self.read_file(&name, "/etc/group").await);
         self.engine.remove(&name).await?;

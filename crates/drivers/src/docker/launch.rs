@@ -9,6 +9,7 @@ use driver_options::docker::Options;
 use super::create_request::{ContainerError, describe, refused};
 use super::engine::{explain, pid_of, status, with_retry};
 use super::handle::{Container, log_spec};
+use super::image_volumes::{self, Declared, KeptPath, hidden};
 use super::labels::START;
 use super::{
     Docker, address, assigned_devices, container_name, devices, image_pull, log_copy, mac_address, mounts,
@@ -41,15 +42,19 @@ fn is_name_taken(error: &bollard::errors::Error) -> bool {
 impl Docker {
     pub(super) async fn launch(&self, task: &TaskConfig) -> Result<Arc<Container>, StartFailure> {
         let options = self.options_to_run(task).await?;
-        let id = self.create(task, &options).await?;
+        let (id, kept) = self.create(task, &options).await?;
         log_task!(trace, task, container = id, "container created");
         let engine = |error: bollard::errors::Error| explain(&error);
         let client = self.engine.client().map_err(|error| StartFailure::recoverable(engine(error)))?;
         if let Some(logs) = log_spec(task) {
             log_copy::touch(&logs, &task.task);
         }
-        if let Err(error) = client.start_container(&id, None::<StartContainerOptions>).await {
-            let why = format!("Failed to start container {id}: {}", engine(error));
+        let started = async {
+            self.fill_volumes(task, &options.image, &id, &kept).await.map_err(|error| error.to_string())?;
+            client.start_container(&id, None::<StartContainerOptions>).await.map_err(engine)
+        };
+        if let Err(error) = started.await {
+            let why = format!("Failed to start container {id}: {error}");
             // The next attempt creates a new container.
             let _ = self.engine.remove(&id).await;
             return Err(StartFailure::recoverable(why));
@@ -67,7 +72,8 @@ impl Docker {
         &self,
         task: &TaskConfig,
         options: &Options,
-    ) -> Result<ContainerCreateBody, ContainerError> {
+        declared: &Declared,
+    ) -> Result<(ContainerCreateBody, Vec<KeptPath>), ContainerError> {
         devices::admit(&options.devices, &self.settings)?;
         let engine = self.description().await.or_else(|error| refused(explain(&error)))?;
         let mut gateway = String::new();
@@ -81,7 +87,9 @@ impl Docker {
             gateway = found.map(|net| net.addr().to_string()).unwrap_or_default();
         }
         let body = describe(task, options, &self.settings, &options.image, self.node_mhz)?;
-        let mut body = pinned_mounts::pin(body, task, &self.settings)?;
+        let mut pins =
+            task.dirs.pins().or_else(|error| refused(format!("cannot prepare the mounts: {error}")))?;
+        let mut body = pinned_mounts::pin(body, task, &self.settings, &mut pins)?;
         let host = body.host_config.get_or_insert_default();
         // The limit for memory and swap together has no effect where the kernel does not count swap.
         host.memory_swappiness = Self::has_swappiness().then_some(0);
@@ -112,7 +120,10 @@ impl Docker {
         {
             podman::check_takes_cdi_names(&engine.version)?;
         }
-        Ok(body)
+        // These have the label of the mount that they are in.
+        let kept =
+            image_volumes::add_mounts(body.host_config.get_or_insert_default(), task, declared, &mut pins)?;
+        Ok((body, kept))
     }
 
     /// The engine's description of itself, which is slow to get and only matters for devices with hooks.
@@ -127,12 +138,16 @@ impl Docker {
     }
 
     /// Creates the container, or finds the one created for this generation before an agent restart.
-    async fn create(&self, task: &TaskConfig, options: &Options) -> Result<String, StartFailure> {
+    async fn create(
+        &self,
+        task: &TaskConfig,
+        options: &Options,
+    ) -> Result<(String, Vec<KeptPath>), StartFailure> {
         let image = &options.image;
-        let found = image_pull::find(&self.engine, image).await.map_err(StartFailure::recoverable)?;
-        let image_id =
-            found.ok_or_else(|| StartFailure::recoverable(format!("the image {image:?} is gone")))?;
-        let body = self.request(task, options).await.map_err(|error| {
+        let found = image_pull::inspect(&self.engine, image).await.map_err(StartFailure::recoverable)?;
+        let found = found.ok_or_else(|| StartFailure::recoverable(format!("the image {image:?} is gone")))?;
+        let (declared, image_id) = (image_volumes::of_image(&found), found.id.unwrap_or_default());
+        let (body, kept) = self.request(task, options, &declared).await.map_err(|error| {
             let what = format!("container configuration for image {image:?} ({image_id:?})");
             StartFailure::recoverable(format!("Failed to create {what}: {error}"))
         })?;
@@ -144,7 +159,7 @@ impl Docker {
         for _ in 0..=options.name_attempts.min(NAME_ATTEMPTS_MAX) {
             let named = CreateContainerOptions { name: Some(name.clone()), ..Default::default() };
             match creator.create_container(Some(named), body.clone()).await {
-                Ok(created) => return Ok(created.id),
+                Ok(created) => return Ok((created.id, kept)),
                 Err(error) if is_name_taken(&error) => {}
                 Err(error) => {
                     let why = format!("Failed to create container {name}: {}", explain(&error));
@@ -153,7 +168,9 @@ impl Docker {
             }
             match self.engine.inspect(&name).await {
                 Ok(found) if !self.owns(&found) => break,
-                Ok(found) if start_of(&found) >= task.generation => return Ok(found.id.unwrap_or(name)),
+                Ok(found) if start_of(&found) >= task.generation => {
+                    return Ok((found.id.unwrap_or(name), kept));
+                }
                 Ok(_) => self.engine.remove(&name).await.map_err(engine)?,
                 Err(error) if status(&error) == Some(404) => {}
                 Err(error) => return Err(engine(error)),
@@ -184,6 +201,7 @@ impl Docker {
         }
         if was_running_at_boot(&found) {
             // The exit code is meaningless: the host went down.
+            hidden::hold(&self.engine, &task.owner, &task.task, &found).await;
             let _ = self.engine.remove(&name).await;
             return Recovered::Rebooted { generation: start };
         }

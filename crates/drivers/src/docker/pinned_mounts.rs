@@ -18,10 +18,10 @@ pub(super) fn pin(
     mut body: ContainerCreateBody,
     task: &TaskConfig,
     settings: &Settings,
+    pins: &mut Pins<'_>,
 ) -> Result<ContainerCreateBody, ContainerError> {
     let Some(host) = &mut body.host_config else { return Ok(body) };
     let dirs = &task.dirs;
-    let mut pins = dirs.pins().or_else(|error| refused(format!("cannot prepare the mounts: {error}")))?;
     let mut pin = |source: &str, options: PinOptions| {
         let path = Path::new(source);
         // No task can replace the shared directory. With volumes enabled, a job may name any path anyway.
@@ -50,7 +50,7 @@ pub(super) fn pin(
         mount.source = mount.source.as_deref().map(|source| pin(source, options)).transpose()?;
     }
     for volume in task.mounts.iter().filter(|mount| mount.from_plugin) {
-        let pinned = pin_volume(host, &mut pins, volume);
+        let pinned = pin_volume(host, pins, volume);
         pinned.or_else(|error| refused(format!("cannot mount {}: {error}", volume.source.display())))?;
     }
     Ok(body)

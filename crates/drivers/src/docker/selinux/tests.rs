@@ -29,11 +29,13 @@ async fn labelled(security: &str, mut volumes: Value, mut config: Value) -> (Vec
         TaskConfig { dirs, mounts, config: serde_json::from_str(&config).unwrap(), ..Default::default() };
     let driver = engine.driver(false, json!({"volumes": volumes, "allow_privileged": true}));
     let options = driver.options_of(&task).unwrap();
-    let (request, warnings) =
-        (driver.request(&task, &options).await, driver.label_warnings(&task, &options).await);
+    let (request, warnings) = (
+        driver.request(&task, &options, &Default::default()).await,
+        driver.label_warnings(&task, &options).await,
+    );
     task.dirs.release_pins().unwrap();
     alloc.unmount().unwrap();
-    let binds = request.unwrap().host_config.unwrap().binds.unwrap();
+    let binds = request.unwrap().0.host_config.unwrap().binds.unwrap();
     let ends = binds.iter().map(|bind| bind.split_once(':').unwrap().1.to_owned());
     (ends.filter(|end| end.split([':', ',']).any(|word| word.eq_ignore_ascii_case("z"))).collect(), warnings)
 }
