@@ -85,7 +85,7 @@ fn apply(settings: &Value, options: &mut Options) -> Option<()> {
         options.docker = DockerSettings::read(&config).ok()?;
     }
     if let Ok(socket) = std::env::var("DROVER_PODMAN") {
-        let plugins = json!({"podman": {"config": {"socket_path": socket}}});
+        let plugins = json!({"podman": {"config": {"socket_path": socket, "volumes": {"enabled": true}}}});
         options.podman = DockerSettings::of_podman(&serde_json::from_value(plugins).ok()?).ok()?;
     }
     if let Some(address) = settings["vault"].as_str() {
