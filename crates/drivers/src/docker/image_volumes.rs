@@ -11,11 +11,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use bollard::models::{HostConfig, ImageInspect, Mount, MountType, MountVolumeOptions};
-use workdir::{Dir, PinOptions, Pins, flatten};
+use sorting::Inserted;
+use workdir::{Dir, PinOptions, Pins};
 
 use super::create_request::{ContainerError, refused};
 use super::labels::{ALLOC_ID, NODE_ID, ROLE};
-use super::{Docker, image_pull, mounts};
+use super::mounts::{self, in_container};
+use super::{Docker, image_pull};
 use crate::TaskConfig;
 
 /// The paths that an image or a container declares, parents first.
@@ -57,13 +59,7 @@ pub(super) fn of_image(image: &ImageInspect) -> Declared {
 }
 
 fn declared<'a>(paths: impl Iterator<Item = &'a String>) -> Declared {
-    let mut declared = Declared::new();
-    declared.extend(paths.map(|path| in_container(path)));
-    declared
-}
-
-fn in_container(path: &str) -> PathBuf {
-    flatten(&Path::new("/").join(path))
+    paths.map(|path| in_container(path)).inserted()
 }
 
 /// Each target, with its mount if that lasts. A tmpfs does not, nor does an overlay of Podman.

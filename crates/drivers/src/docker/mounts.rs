@@ -1,6 +1,6 @@
 //! A container's mounts: the task directories, group volumes and the job's own mounts.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use bollard::models::{
     HostConfig, Mount, MountBindOptions, MountTmpfsOptions, MountType, MountVolumeOptions,
@@ -88,11 +88,16 @@ pub(super) fn of_machine(mount: &crate::Mount) -> Result<Mount, ContainerError> 
     Ok(Mount {
         typ: Some(MountType::BIND),
         source: Some(mount.source.display().to_string()),
-        target: Some(flatten(&Path::new("/").join(&mount.target)).display().to_string()),
+        target: Some(in_container(&mount.target).display().to_string()),
         read_only: Some(mount.read_only),
         bind_options: Some(bind_options(propagation)?),
         ..Mount::default()
     })
+}
+
+/// A target as an absolute path without `.` and `..`.
+pub(super) fn in_container(target: &str) -> PathBuf {
+    flatten(&Path::new("/").join(target))
 }
 
 fn bind_options(propagation: &str) -> Result<MountBindOptions, ContainerError> {
