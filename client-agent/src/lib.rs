@@ -64,6 +64,7 @@ mod task {
     mod csi_plugin;
     pub(crate) mod env;
     pub(crate) mod event;
+    pub(crate) mod given_files;
     pub(crate) mod halt;
     pub(crate) mod hook;
     pub(crate) mod identities;
@@ -106,6 +107,7 @@ mod alloc {
     pub(crate) mod deployment_health;
     mod disk_migration;
     pub(crate) mod disk_usage;
+    mod files_watch;
     pub(crate) mod gc;
     pub(crate) mod guard;
     mod health_tracker;

@@ -93,7 +93,10 @@ pub(super) fn strip_drovers(job: &mut Value) -> BTreeSet<&'static str> {
         for (_, volume) in volumes {
             found.extend(take(volume, "Create").map(|_| "volume.create"));
             found.extend(take(volume, "Shared").map(|_| "volume.shared"));
+            found.extend(take(volume, "Cache").map(|_| "volume.cache"));
         }
+        let disk = group.get_mut("EphemeralDisk");
+        found.extend(disk.and_then(|disk| take(disk, "Cache")).map(|_| "ephemeral_disk.cache"));
         found.extend(each(group, "Tasks").filter_map(|task| take(task, "PreStop")).map(|_| "pre_stop"));
         let clean_exits = |owner: &mut Value| {
             take(owner.get_mut("RestartPolicy")?, "CleanExitIsNormal").map(|_| "restart.clean_exit_is_normal")

@@ -329,6 +329,7 @@ fn spawn_watchers(
             tokio::join!(
                 disk_survey::watch(node, volumes, drivers, &own),
                 volumes.restore(),
+                volumes.watch_files(),
                 damaged_files.watch()
             );
         }

@@ -54,6 +54,13 @@ pub(crate) enum Message {
     Shutdown { kill: bool, done: oneshot::Sender<()> },
 }
 
+/// What follows when the leftovers of an allocation have been stopped.
+enum Afterwards {
+    Report(Box<AllocUpdate>),
+    Remove,
+    SetAside,
+}
+
 struct Entry {
     alloc_modify_index: u64,
     stopping: bool,
@@ -78,6 +85,8 @@ pub(crate) struct Allocations {
     /// Bodies that wait for their job.
     waiting: BTreeMap<AllocId, Allocation>,
     swept: bool,
+    /// The client state was new, so a directory that nothing knows of may hold what a job still needs.
+    has_forgotten: bool,
     gone: mpsc::Sender<AllocId>,
 }
 
@@ -100,6 +109,7 @@ pub(crate) fn begin(
         entries: BTreeMap::new(),
         waiting: BTreeMap::new(),
         swept: false,
+        has_forgotten: restored.last_index == 0,
         gone,
     };
     let mut allocs: Vec<_> = restored.allocs.into_iter().collect();
@@ -253,13 +263,12 @@ impl Allocations {
         }
         self.entries.remove(&id);
         self.context.outbox.remove(id);
-        self.remove_leftovers(id, None);
+        self.remove_leftovers(id, Afterwards::Remove);
         self.drop_jobs();
     }
 
-    /// Stops the leftovers of an allocation without a runner. Then sends `report`, or removes the directory if there is
-    /// none.
-    fn remove_leftovers(&self, id: AllocId, report: Option<AllocUpdate>) {
+    /// Stops the leftovers of an allocation without a runner.
+    fn remove_leftovers(&self, id: AllocId, then: Afterwards) {
         let (drivers, outbox) = (self.context.tasks.drivers.clone(), Arc::clone(&self.context.outbox));
         let (networks, csi) = (self.context.networks.clone(), Arc::clone(&self.context.tasks.inputs.csi));
         let (root, context) = (AllocDir::of(&self.context.alloc_dir, id), Arc::clone(&self.context));
@@ -277,10 +286,11 @@ impl Allocations {
                         return;
                     }
                 }
-                match report {
-                    Some(update) => outbox.put(update, String::new()),
+                match then {
+                    Afterwards::Report(update) => outbox.put(*update, String::new()),
                     // What stays is logged, and removed later.
-                    None => drop(super::removal::remove_directory(&context, id).await),
+                    Afterwards::Remove => drop(super::removal::remove_directory(&context, id).await),
+                    Afterwards::SetAside => super::removal::set_aside(&context, id).await,
                 }
             }
             .boxed(),
@@ -301,7 +311,10 @@ impl Allocations {
             ids.into_iter().filter(|id| !self.desired.contains_key(id) && !self.entries.contains_key(id))
         {
             tracing::warn!(alloc = %id, "removing allocation unknown to the servers");
-            self.remove_leftovers(id, None);
+            self.remove_leftovers(
+                id,
+                if self.has_forgotten { Afterwards::SetAside } else { Afterwards::Remove },
+            );
         }
     }
 
@@ -392,9 +405,9 @@ impl Allocations {
                 modify_time_ns: now_ns(),
                 ..AllocUpdate::default()
             };
-            self.remove_leftovers(id, Some(update));
+            self.remove_leftovers(id, Afterwards::Report(Box::new(update)));
         } else if self.context.tasks.inputs.csi.mounts.holders().contains(&id) {
-            self.remove_leftovers(id, None);
+            self.remove_leftovers(id, Afterwards::Remove);
         }
         self.entries.insert(id, entry);
     }

@@ -1,6 +1,5 @@
 //! `ephemeral_disk { migrate = true }` between nodes: downloads the predecessor's data once it has ended. A
-//! download that breaks off begins again. If it fails for good, the allocation starts with empty directories and its
-//! tasks get an event.
+//! download that breaks off begins again. `setup.rs` decides what follows if it fails.
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -9,6 +8,7 @@ use bytes::{Buf, Bytes};
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use model::job::Directory;
 use model::{AllocId, Allocation, ClientStatus, ErrorCode, Reported};
 use serde::Deserialize;
 use tokio::sync::mpsc;
@@ -64,24 +64,35 @@ impl Predecessor {
 }
 
 /// Downloads the disk of `previous`, and of those before it that may still have it. Both the success message and the
-/// error are user-facing.
+/// error are user-facing. Unless it `is_patient`, it tries each once.
 pub(super) async fn fetch(
     context: &AllocContext,
     alloc: &Allocation,
     mut previous: AllocId,
     root: &AllocDir,
+    is_patient: bool,
 ) -> Result<String, String> {
+    let (attempts, mut failure) = (if is_patient { ATTEMPTS } else { 1 }, None);
     loop {
         let found = until_ended(context, alloc, previous).await?;
         let node = &found.node_name;
         let fetched = match found.client_status.known() {
             Some(ClientStatus::Lost | ClientStatus::Unknown) => {
-                Err(format!("node {node} is gone, and the disk of the previous allocation with it"))
+                let gone = format!("node {node} is gone, and the disk of the previous allocation with it");
+                // The node may have returned, which does not show in the allocation's status.
+                match alloc.expects_files_in(&Directory::Disk) {
+                    true => fetch_from(context, alloc, (previous, node), root, 1).await.map_err(|_| gone),
+                    false => Err(gone),
+                }
             }
-            _ => fetch_from(context, alloc, (previous, node), root).await,
+            _ => fetch_from(context, alloc, (previous, node), root, attempts).await,
         };
         match found.may_have_left_it_with() {
-            Some(earlier) => previous = earlier,
+            Some(earlier) => (previous, failure) = (earlier, failure.or(fetched.err())),
+            // One that never began may have taken the files from this one.
+            None if alloc.expects_files_in(&Directory::Disk) && !sticky_disk::has_data(root, alloc) => {
+                return failure.map_or(fetched, Err);
+            }
             None => return fetched,
         }
     }
@@ -92,10 +103,11 @@ async fn fetch_from(
     alloc: &Allocation,
     (previous, node): (AllocId, &str),
     root: &AllocDir,
+    attempts: u32,
 ) -> Result<String, String> {
     let target = format!("/v1/client/allocation/{previous}/snapshot?namespace={}", alloc.namespace);
     let control = root.open_control().map_err(|error| format!("cannot prepare the download: {error}"))?;
-    let arrived = transfer_patiently(context, alloc, &target, root).await;
+    let arrived = transfer_patiently(context, alloc, &target, root, attempts).await;
     let taken = arrived.and_then(|arrived| sticky_disk::take_over_from(&arrived, alloc, root));
     // Remove the download directory, whether or not the migration succeeded.
     let _ = runtime::task::spawn_blocking(move || control.remove_all(ARRIVING)).await;
@@ -160,12 +172,13 @@ async fn transfer_patiently(
     alloc: &Allocation,
     target: &str,
     root: &AllocDir,
+    attempts: u32,
 ) -> Result<Dir, String> {
     let mut attempt = 1;
     loop {
         match transfer(context, target, root).await {
             Ok(arrived) => return Ok(arrived),
-            Err(Failure::Broken(why)) if attempt < ATTEMPTS => {
+            Err(Failure::Broken(why)) if attempt < attempts => {
                 tracing::warn!(alloc = %alloc.id, attempt, why, "the migration of a disk has broken off; will retry");
             }
             Err(Failure::Broken(why) | Failure::Final(why)) => return Err(why),

@@ -1,6 +1,6 @@
 //! Removes the directories of ended allocations, oldest first, while the node has too many or its disk is too full.
 //!
-//! The servers keep their record of such an allocation; its logs and files are gone. A service's sticky disk stays until
+//! The servers keep their record of such an allocation; its logs and files are gone. A sticky disk with files stays until
 //! the servers collect that record, because only they know whether a successor is still to come.
 
 use std::path::Path;
@@ -8,6 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use model::job::Directory;
+use model::{Allocation, ClientStatus, EventKind, TaskState};
 use nix::sys::statvfs::statvfs;
 use sorting::SliceOrder;
 use tokio::sync::oneshot;
@@ -24,7 +26,7 @@ use crate::options::GcLimits;
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum delay after an allocation ends, to let it release its network.
 const SETTLING: Duration = Duration::from_secs(10);
-/// How long the `sticky` or `migrate` disk of batch work waits for its next attempt: the longest usual delay of a rescheduling.
+/// How long any other `sticky` or `migrate` disk waits for a successor: the longest usual delay of a rescheduling.
 const HANDOVER: Duration = Duration::from_secs(60 * 60);
 
 /// Collects at every interval. Never returns.
@@ -76,10 +78,29 @@ impl GcLimits {
 /// True for an allocation that has ended with files on a disk which a successor may still take over.
 pub(crate) fn keeps_data(alloc_dir: &Path, listing: &Listing) -> bool {
     let alloc = listing.alloc.borrow().clone();
-    alloc.has_lasting_disk()
-        && !alloc.job.kind.runs_to_completion()
-        && listing.update.borrow().client_status.terminal()
+    let update = listing.update.borrow().clone();
+    let goes_on = match update.client_status {
+        _ if !alloc.job.kind.runs_to_completion() => true,
+        ClientStatus::Failed => is_tried_again(&alloc),
+        // Batch work that has come to its own end has no further attempt.
+        _ => !alloc.group().into_iter().flat_map(|group| &group.tasks).any(|task| {
+            task.lifecycle.is_none() && update.task_states.get(&task.name).is_some_and(has_ended_unasked)
+        }),
+    };
+    alloc.kept_directories().any(|kept| kept == Directory::Disk)
+        && goes_on
+        && update.client_status.terminal()
+        && update.found_files.as_ref().is_none_or(|found| found.contains(&Directory::Disk))
         && sticky_disk::has_data(&AllocDir::of(alloc_dir, alloc.id), &alloc)
+}
+
+fn is_tried_again(alloc: &Allocation) -> bool {
+    let policy = alloc.group().and_then(|group| group.reschedule_policy.as_ref());
+    policy.is_some_and(|policy| policy.unlimited || policy.attempts > alloc.reschedule_events.len() as i64)
+}
+
+fn has_ended_unasked(task: &TaskState) -> bool {
+    task.has_begun() && !task.events.iter().any(|event| event.kind == EventKind::Killing)
 }
 
 fn may_go(listing: &Listing, settling: Duration) -> bool {

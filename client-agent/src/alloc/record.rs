@@ -1,8 +1,10 @@
 //! The stored state of one allocation. Every async method returns only after its change is flushed, or the disk has
 //! refused it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::job::Directory;
 use model::{Allocation, ClientStatus, DesiredStatus};
 use tokio::sync::watch;
 
@@ -89,7 +91,11 @@ impl AllocRecord {
         self.row.overtime.then_some(KillReason::Overtime)
     }
 
-    pub(super) async fn update(&mut self, alloc: Arc<Allocation>) {
+    pub(super) async fn update(&mut self, mut alloc: Arc<Allocation>) {
+        // The servers' copy may lack the last report.
+        if let Some(found) = self.row.alloc.found_files().filter(|found| alloc.found_files() != Some(found)) {
+            Arc::make_mut(&mut alloc).change_files(|files| files.found = Some(found.clone()));
+        }
         let status = alloc.client_status;
         self.row.may_have_ended |=
             !self.is_confirmed() && matches!(status, ClientStatus::Complete | ClientStatus::Failed);
@@ -127,6 +133,19 @@ impl AllocRecord {
     pub(super) async fn mark_max_run_duration_exceeded(&mut self) {
         self.row.overtime = true;
         self.save().await;
+    }
+
+    pub(super) async fn set_found_files(&mut self, found: BTreeSet<Directory>) {
+        if self.row.alloc.found_files() != Some(&found) {
+            self.row.alloc.change_files(|files| files.found = Some(found));
+            self.latest.send_modify(|alloc| Arc::make_mut(alloc).files.clone_from(&self.row.alloc.files));
+            self.save().await;
+        }
+    }
+
+    /// The next change saves it.
+    pub(super) fn set_inherits_files(&mut self, inherits_files: bool) {
+        self.row.inherits_files = inherits_files;
     }
 
     pub(super) async fn set_health(&mut self, health: HealthRow) {

@@ -31,3 +31,20 @@ pub(super) async fn remove_directory(context: &AllocContext, id: AllocId) -> Res
     }));
     Err(error)
 }
+
+/// Keeps the data and the logs of an allocation that this agent knows nothing of, and removes the rest.
+pub(super) async fn set_aside(context: &AllocContext, id: AllocId) {
+    let root = AllocDir::of(&context.alloc_dir, id);
+    if root.is_own() {
+        match runtime::blocking::in_place(|| root.set_aside()) {
+            Ok(path) => {
+                tracing::warn!(alloc = %id, path = %path.display(), "the allocation's files are set aside")
+            }
+            Err(error) => {
+                return tracing::warn!(alloc = %id, %error, "cannot set the allocation's files aside");
+            }
+        }
+    }
+    // What stays is logged, and removed later.
+    let _ = remove_directory(context, id).await;
+}

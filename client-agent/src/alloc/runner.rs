@@ -13,6 +13,7 @@ use workdir::AllocDir;
 
 use super::command::AllocCommand;
 use super::context::AllocContext;
+use super::files_watch::FilesWatch;
 use super::health_tracker::HealthTracker;
 use super::max_run_duration;
 use super::network_lease::NetworkLease;
@@ -85,6 +86,7 @@ pub(crate) fn begin(
         record: AllocRecord::new(&context.tasks, alloc, row),
         withdrawal: Withdrawal::default(),
         gate: PortGate::default(),
+        files: FilesWatch::new(),
         mesh: Default::default(),
         tasks: TaskSet::new(reports),
         health: HealthTracker::new(checks.results()),
@@ -105,6 +107,7 @@ pub(crate) fn begin(
         runner.record.confirm();
     }
     runner.volumes.end_with(&runner.tasks);
+    runner.files.skip_if_over(&runner.record, &runner.tasks);
     if !runner.record.row().collected {
         let listing = Listing {
             root: runner.root.clone(),
@@ -135,6 +138,7 @@ struct AllocRunner {
     services: ServiceRegistrations,
     withdrawal: Withdrawal,
     gate: PortGate,
+    files: FilesWatch,
     mesh: super::mesh_member::MeshMember,
     health: HealthTracker,
     rolling: RollingRestart,
@@ -249,6 +253,7 @@ impl AllocRunner {
                 result = self.setup.finished() => self.finish_setup(result),
                 change = self.network.changed() => self.network.apply(change, self.record.alloc(), &self.tasks),
                 () = self.volumes.changed() => {}
+                () = self.files.looked() => {}
                 Ok(()) = self.disconnect.changed() => {}
                 () = tokio::time::sleep(sleep) => {}
             }
@@ -289,6 +294,7 @@ impl AllocRunner {
             None if !halts => self.rolling.advance(&mut self.record, &self.tasks).await,
             _ => None,
         };
+        let files_timer = self.files.update(&self.context, &mut self.record, &self.tasks).await;
         self.status.report(
             self.record.row(),
             &self.tasks,
@@ -310,7 +316,7 @@ impl AllocRunner {
                 self.tasks.release_runners();
             }
         }
-        [run_timer, disconnect_timer, health_timer, turn_timer, signal_timer, gate_timer]
+        [run_timer, disconnect_timer, health_timer, turn_timer, signal_timer, gate_timer, files_timer]
             .into_iter()
             .flatten()
             .fold(SLEEP_MAX, Duration::min)
@@ -366,7 +372,7 @@ impl AllocRunner {
     fn ready_to_start(&mut self) -> bool {
         // The setup would fail on a full disk. An allocation that ends must not wait for room, though.
         let waits_for_disk =
-            matches!(self.setup, Setup::Idle) && self.has_trouble() && !self.record.stopping();
+            matches!(self.setup, Setup::Idle(_)) && self.has_trouble() && !self.record.stopping();
         self.record.is_confirmed()
             && self.tasks.are_recovered()
             && !self.tasks.has_old_processes()
@@ -386,6 +392,7 @@ impl AllocRunner {
                     self.status.force_resend();
                 }
                 let is_readdressed = alloc.resources.ports != self.record.alloc().resources.ports;
+                self.setup.follow_servers(&self.record.alloc(), &alloc);
                 self.record.update(alloc).await;
                 // A new version may let the two groups share their data.
                 if self.predecessors.awaits_other_group() {
@@ -452,6 +459,19 @@ impl AllocRunner {
                 }
             }
             Err(Unprepared::Postponed) => {}
+            Err(Unprepared::AwaitsDisk(why)) => {
+                let event = crate::task::event::disk_awaited(now_ns(), &why);
+                let mut told = self.tasks.states().values().filter_map(model::TaskState::awaited_disk);
+                if !told.any(|told| told.display_message == event.display_message) {
+                    log_alloc!(
+                        warn,
+                        self.record.alloc(),
+                        why,
+                        "the allocation waits for its predecessor's disk"
+                    );
+                    self.tasks.broadcast(&Control::Note(event));
+                }
+            }
             Err(Unprepared::Failed(why)) => {
                 log_alloc!(warn, self.record.alloc(), why, "allocation setup failed");
                 self.tasks.broadcast(&Control::Kill(KillReason::Unprepared(why)));

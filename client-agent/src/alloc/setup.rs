@@ -4,9 +4,11 @@
 
 use std::future;
 use std::sync::Arc;
+use std::time::Duration;
 
 use drivers::network::{self, AllocNetwork};
 use model::condition::ConditionKind;
+use model::job::Directory;
 use model::{AllocId, Allocation};
 use tokio_util::task::AbortOnDropHandle;
 use workdir::AllocDir;
@@ -20,12 +22,24 @@ use crate::node::disk_watch;
 use crate::task::event;
 use crate::task::services;
 
+/// The pause between two attempts to get a disk that has files.
+const DISK_PAUSE: Duration = Duration::from_secs(2);
+
 pub(super) enum Setup {
-    Idle,
+    Idle(Attempt),
     UnderWay(AbortOnDropHandle<Result<Prepared, Unprepared>>),
     Done,
     /// No task will start.
     Failed,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Attempt {
+    First,
+    /// The last one could not get the predecessor's files.
+    Again,
+    /// An operator has given those up.
+    Last,
 }
 
 pub(super) struct Prepared {
@@ -37,6 +51,8 @@ pub(super) struct Prepared {
 pub(super) enum Unprepared {
     /// The node's disk has filled meanwhile, so the setup begins again when there is room.
     Postponed,
+    /// The predecessor has left files, and this says why they cannot be had now. The setup begins again.
+    AwaitsDisk(String),
     Failed(String),
 }
 
@@ -49,7 +65,7 @@ impl Setup {
         }
         let needed =
             network::needed(alloc) || sticky_disk::inherits(alloc) || services::check(alloc).is_err();
-        if needed { Setup::Idle } else { Setup::Done }
+        if needed { Setup::Idle(Attempt::First) } else { Setup::Done }
     }
 
     fn refused(why: String) -> Self {
@@ -67,20 +83,30 @@ impl Setup {
     ) -> bool {
         // The servers may have placed the allocation just before they learned of the refusal.
         if fresh
-            && matches!(self, Setup::Idle | Setup::Done)
+            && matches!(self, Setup::Idle(_) | Setup::Done)
             && let Some(why) = refusal(context, &record.alloc())
         {
             *self = Setup::refused(why);
         }
-        if matches!(self, Setup::Idle) {
+        if let Setup::Idle(attempt) = *self {
             let alloc = record.alloc();
             let line = if fresh && sticky_disk::inherits(&alloc) { &record.row().line[..] } else { &[] };
             // Not in the background, where it could still move the data after the allocation has reported its end.
             let elsewhere = sticky_disk::inherit_here(context, &alloc, line);
-            let work = prepare(Arc::clone(context), network.clone(), alloc, elsewhere, !record.stopping());
+            let work =
+                prepare(Arc::clone(context), network.clone(), alloc, elsewhere, attempt, !record.stopping());
             *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(work)));
         }
         matches!(self, Setup::Done)
+    }
+
+    /// Ends the wait for a disk whose files an operator has given up.
+    pub(super) fn follow_servers(&mut self, before: &Allocation, after: &Allocation) {
+        let is_given_up =
+            before.expects_files_in(&Directory::Disk) && !after.expects_files_in(&Directory::Disk);
+        if is_given_up && matches!(self, Setup::Idle(_) | Setup::UnderWay(_)) {
+            *self = Setup::Idle(Attempt::Last);
+        }
     }
 
     /// Waits for the setup to finish; never returns if none is running. Cancel-safe.
@@ -89,7 +115,8 @@ impl Setup {
         let outcome = work.await.unwrap_or_else(|error| Err(Unprepared::Failed(error.to_string())));
         *self = match outcome {
             Ok(_) => Setup::Done,
-            Err(Unprepared::Postponed) => Setup::Idle,
+            Err(Unprepared::Postponed) => Setup::Idle(Attempt::First),
+            Err(Unprepared::AwaitsDisk(_)) => Setup::Idle(Attempt::Again),
             Err(Unprepared::Failed(_)) => Setup::Failed,
         };
         outcome
@@ -109,6 +136,7 @@ async fn prepare(
     network: NetworkTurns,
     alloc: Arc<Allocation>,
     elsewhere: Result<Option<AllocId>, String>,
+    attempt: Attempt,
     may_wait: bool,
 ) -> Result<Prepared, Unprepared> {
     let node = &context.tasks.node;
@@ -120,20 +148,39 @@ async fn prepare(
     services::check(&alloc).map_err(|why| failed("group_services", why))?;
     let (root, mut disk) = (AllocDir::of(&context.alloc_dir, alloc.id), None);
     if let Some(previous) = elsewhere.map_err(|why| failed("migrate_disk", why))? {
-        let fetched = disk_migration::fetch(&context, &alloc, previous, &root).await;
+        let expects_files = alloc.expects_files_in(&Directory::Disk);
+        let migrates = alloc.group().is_some_and(|group| group.ephemeral_disk.migrate);
+        let fetched = match migrates {
+            true => disk_migration::fetch(&context, &alloc, previous, &root, attempt == Attempt::First).await,
+            false => Err("its directory is not on this node".to_owned()),
+        };
         if fetched.is_err() && waits_for_room() {
             return Err(Unprepared::Postponed);
         }
-        disk = Some(match fetched {
+        let has_data = sticky_disk::has_data(&root, &alloc);
+        disk = match fetched {
             Ok(message) => {
                 sticky_disk::note_fetched(&root);
-                event::disk(now_ns(), &message)
+                Some(event::disk(now_ns(), &message))
+            }
+            Err(why) if expects_files && !has_data => {
+                if attempt == Attempt::Again {
+                    tokio::time::sleep(DISK_PAUSE).await;
+                }
+                return Err(Unprepared::AwaitsDisk(why));
+            }
+            Err(_) if attempt == Attempt::Last => {
+                Some(event::disk(now_ns(), "An operator has given up the files of the previous allocation"))
+            }
+            Err(_) if !migrates => None,
+            Err(why) if !alloc.kept_directories().any(|kept| kept == Directory::Disk) => {
+                Some(event::disk(now_ns(), &format!("Started with an empty cache: {why}")))
             }
             Err(why) => {
                 log_alloc!(warn, alloc, why, "disk migration failed");
-                event::disk_not_fetched(now_ns(), &why, sticky_disk::has_data(&root, &alloc))
+                Some(event::disk_not_fetched(now_ns(), &why, has_data))
             }
-        });
+        };
     }
     if may_wait {
         super::network_watch::await_plugins(&context, &alloc).await;

@@ -86,6 +86,7 @@ impl StatusReporter {
             health_timestamp_ns: row.health.decided_at_ns,
             restart: row.rolling.report(),
             network_address: network_ip.parse().ok().filter(|_| !tasks.all_dead()),
+            found_files: row.alloc.found_files().cloned(),
             modify_time_ns: now_ns(),
         };
         if client_status != ClientStatus::Pending {

@@ -18,7 +18,7 @@ pub(super) fn inherits(alloc: &Allocation) -> bool {
 }
 
 /// Takes over the data of the allocations in `line`. One that never started may or may not have got it, so each is
-/// asked, and the newest data wins. Returns the predecessor on another node, if the data has to be fetched from there.
+/// asked, and the newest data wins. Returns the predecessor that may have the data and is not on this node.
 pub(super) fn inherit_here(
     context: &AllocContext,
     alloc: &Allocation,
@@ -35,7 +35,7 @@ pub(super) fn inherit_here(
             break;
         }
     }
-    Ok(elsewhere.filter(|_| alloc.group().is_some_and(|group| group.ephemeral_disk.migrate)))
+    Ok(elsewhere)
 }
 
 /// Spares the allocation's successors on this node the way to the other one, which may be gone by then.

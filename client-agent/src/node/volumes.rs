@@ -6,6 +6,7 @@
 )]
 
 mod availability;
+mod files;
 mod for_tasks;
 pub(super) mod known_directories;
 pub(super) mod known_disks;
@@ -85,6 +86,7 @@ impl Volumes {
             complaints: Default::default(),
         };
         volumes.look_once().await;
+        volumes.look_for_files_once().await;
         Ok(volumes)
     }
 

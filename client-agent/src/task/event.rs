@@ -196,6 +196,15 @@ pub(crate) fn disk_not_fetched(now_ns: i64, why: &str, has_data: bool) -> TaskEv
     detail(event, TaskEvent::ERROR_CODE, model::ErrorCode::DiskNotMigrated.as_str())
 }
 
+/// The predecessor's disk has files, and they cannot be had now.
+pub(crate) fn disk_awaited(now_ns: i64, why: &str) -> TaskEvent {
+    detail(
+        disk(now_ns, &format!("Waiting for the files of the previous allocation: {why}")),
+        TaskEvent::AWAITS_DISK,
+        "true",
+    )
+}
+
 /// An event that is only a message.
 pub(crate) fn told(kind: EventKind, now_ns: i64, message: &str) -> TaskEvent {
     let mut event = detail(event(kind, now_ns, message.into()), "message", message);

@@ -23,11 +23,12 @@ use model::TaskEvent;
 
 use super::config::{TaskSite, task_config_within};
 use super::context::TaskContext;
+use super::given_files::GivenFiles;
 use super::interpolate::Budget;
 use super::scope::Scope;
 use super::{event, identities, short_names};
 use crate::clock::now_ns;
-use crate::task::templates::Templates;
+use crate::task::templates::{Site, Templates};
 use crate::task::vault_token::Token;
 
 /// Why a task cannot be started now.
@@ -109,6 +110,13 @@ impl Preparation {
         Box::pin(mesh::provide(&self)).await?;
         self.done("identities");
         secrets::fetch(&self, driver.as_ref()).await?;
+        let notes_given_files = !self.furnished && self.site.alloc.has_lasting_disk();
+        if notes_given_files {
+            GivenFiles::begin(
+                &self.site,
+                &Site::of(&self.site, self.scope(driver.as_ref()), &self.context.node),
+            );
+        }
         if !self.furnished {
             payload::write(&self)?;
             self.done("payload");
@@ -117,6 +125,9 @@ impl Preparation {
         csi_plugin::prepare(&self, driver.as_ref())?;
         if !self.furnished || self.secrets_lost {
             artifacts::fetch(&self, driver.as_ref()).await?;
+            if notes_given_files {
+                GivenFiles::end_downloads(&self.site.dirs).await;
+            }
             self.done("artifacts");
             if !self.site.task.artifacts.is_empty() {
                 // The downloads may have taken longer than an identity lasts.

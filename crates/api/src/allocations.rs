@@ -267,7 +267,7 @@ impl From<&model::Allocation> for AllocStub {
             job_version: alloc.job_version,
             task_group: alloc.task_group.clone(),
             desired_status: alloc.desired_status.into(),
-            desired_description: alloc.desired_description.clone(),
+            desired_description: alloc.desired_description.to_string(),
             desired_transition: Transition::from(&alloc.desired_transition),
             client_status: alloc.client_status.into(),
             client_description: alloc.status_description().to_owned(),
@@ -325,7 +325,7 @@ impl Allocation {
             task_resources: legacy::by_task(alloc),
             network_status: (!alloc.task_states.is_empty()).then(|| network_status(alloc)),
             desired_status: alloc.desired_status.into(),
-            desired_description: alloc.desired_description.clone(),
+            desired_description: alloc.desired_description.to_string(),
             desired_transition: Some(Transition::from(&alloc.desired_transition))
                 .filter(|transition| *transition != Transition::default()),
             client_status: alloc.client_status.into(),

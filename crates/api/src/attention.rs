@@ -57,6 +57,8 @@ shape! {
     }
     /// The result of letting a job's stops go on.
     Proceeding {
+        /// The job's own volumes that a restore had left in doubt, and that are now made empty.
+        "NewVolumes" new_volumes: Vec<String> = empty,
         /// The names of the members that they no longer wait for. Empty if nothing has waited.
         "Without" without: Vec<String>,
     }

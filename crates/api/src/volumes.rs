@@ -41,7 +41,7 @@ shape! {
     }
     /// The result of deleting a host volume.
     HostVolumeDeleted { "Index" index: u64 }
-    /// Binds an allocation and its replacements to a host volume that is sticky, or that a protected group writes.
+    /// Binds an allocation and its replacements to their data, in a host volume or on a sticky disk.
     VolumeClaim as "HostVolumeClaim" {
         /// The allocation that made the claim. Empty for a claim from before release 0.3.
         "AllocID" alloc_id: String,
@@ -56,26 +56,25 @@ shape! {
         "TaskGroupName" task_group_name: String,
         /// The id of the volume. Empty for one from a node's configuration.
         "VolumeID" volume_id: String,
-        /// The name of the volume.
+        /// The name of the volume, or `ephemeral_disk`.
         "VolumeName" volume_name: String,
     }
 }
 
 impl VolumeClaim {
-    /// One of the node's claims.
-    pub fn new(node: &model::Node, claim: &model::node::VolumeClaim) -> Self {
+    /// A claim on the node with this id, which the servers may have forgotten.
+    pub fn new(node_id: model::NodeId, node: Option<&model::Node>, claim: &model::node::VolumeClaim) -> Self {
         let index = claim.create_index.max(claim.job_create_index);
         VolumeClaim {
             alloc_id: if claim.alloc_id.is_nil() { String::new() } else { claim.alloc_id.to_string() },
             create_index: index,
-            id: claim.id(node.id),
+            id: claim.id(node_id),
             job_id: claim.job_id.clone(),
             modify_index: index,
             namespace: claim.namespace.clone(),
             task_group_name: claim.group().to_owned(),
             volume_id: node
-                .dynamic_volumes
-                .get(&claim.volume)
+                .and_then(|node| node.dynamic_volumes.get(&claim.volume))
                 .map(|volume| volume.id.clone())
                 .unwrap_or_default(),
             volume_name: claim.volume.clone(),

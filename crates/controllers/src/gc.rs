@@ -57,8 +57,11 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     let is_unreported =
         |alloc: &Allocation| state.node(alloc.node_id).is_some_and(|node| node.owes_inventory);
     let taken_over = jobs_that_nodes_may_bring_back(state, ages.wall_ns);
+    let homes: BTreeSet<_> =
+        state.jobs_with_files().flat_map(|job| state.homes(job).needed_allocs()).inserted();
     let needed = |alloc: &Allocation| {
         state.needs_alloc(alloc)
+            || homes.contains(&alloc.id)
             || followed(alloc)
             || state.is_disk_awaited(alloc)
             || is_unreported(alloc)
@@ -82,7 +85,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
             && state.allocs_of_job(key).all(|alloc| old_alloc(alloc))
             && state.evals_of_job(key).all(|eval| old_eval(eval))
-            && !is_pinned(state, job) && !taken_over(job)
+            && !state.homes(job).keep_the_job() && !taken_over(job)
             // As in Nomad, a tag keeps its version, and so the job.
             && state.job_versions(key).iter().all(|version| version.version_tag.is_none())
     });
@@ -98,19 +101,13 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
                 thresholds.node_ns,
             )
             && state.allocs_of_node(node.id).next().is_none()
-            && state.awaited_volume(node).is_none()
+            && state.awaited_data(node).is_none()
             && !(node.owes_inventory && *do_jobs_bring_volumes)
             // As a stranger it would be asked again, and bring back what was stopped and collected since the restore.
             && (node.owes_inventory || !state.asks_strangers(ages.wall_ns))
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();
     collect
-}
-
-/// A job's claims end with it, and its next start would then take any volume of the same name. A child never starts again.
-fn is_pinned(state: &State, job: &model::Job) -> bool {
-    job.parent_id.is_empty()
-        && state.volume_claims(job, None).iter().any(|(_, claim)| state.claim_pins(claim))
 }
 
 /// Tells the work that was submitted between a backup and its restore, for as long as an inventory may still come. That

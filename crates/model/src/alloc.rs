@@ -3,6 +3,7 @@
 mod desired;
 mod empty;
 mod event_kind;
+mod files;
 mod handover;
 mod leaving;
 mod pacing;
@@ -11,12 +12,14 @@ mod task_event;
 pub mod task_state;
 mod work;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 pub use desired::DesiredAlloc;
 pub use event_kind::EventKind;
+pub use files::Files;
 pub use leaving::Leaving;
 pub use pacing::{AskedMove, Holding, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
@@ -25,7 +28,7 @@ pub use work::{OUT_OF_TIME, Place};
 
 use crate::eval::named;
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
-use crate::job::{Job, TaskGroup};
+use crate::job::{Directory, Job, TaskGroup};
 use crate::resources::AllocatedResources;
 use crate::service_registration::ServiceRegistration;
 use crate::{ByName, Rare};
@@ -156,7 +159,7 @@ pub struct Allocation {
     pub task_group: String,
     pub resources: AllocatedResources,
     pub desired_status: DesiredStatus,
-    pub desired_description: String,
+    pub desired_description: Box<str>,
     pub desired_transition: DesiredTransition,
     /// Read it with [`Allocation::leaving`], which also knows the rows of earlier releases.
     pub leaving: Option<Leaving>,
@@ -183,6 +186,8 @@ pub struct Allocation {
     /// Changes of the client status to or from `unknown`, oldest first.
     pub status_changes: Rare<StatusChange>,
     pub pacing: Option<Box<Pacing>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub files: Option<Box<Files>>,
     pub create_index: u64,
     pub modify_index: u64,
     /// Index of the last change by the servers. The client agent acts when this changes.
@@ -269,6 +274,9 @@ pub struct AllocUpdate {
     /// Its address in a network of its own; `None` leaves it unchanged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub network_address: Option<std::net::IpAddr>,
+    /// See [`Files::found`]. `None` leaves it unchanged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub found_files: Option<BTreeSet<Directory>>,
     /// Time of the report, ns since 1970.
     pub modify_time_ns: i64,
 }

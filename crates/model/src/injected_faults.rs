@@ -118,6 +118,12 @@ pub enum Bug {
     LowerCountTrustsOldVerdict,
     /// Scaling deploys a version again whose deployment has failed.
     ScalingDeploysFailure,
+    /// A member's files in a host volume do not keep its replacement from an empty one.
+    HostVolumeFilesIgnored,
+    /// The same for a sticky disk.
+    StickyDiskFilesIgnored,
+    /// On new servers, a job gets a volume of its own while unknown nodes may still report one.
+    UnknownNodesNotAwaited,
     /// The scheduler panics at each job whose id begins with `panic`.
     SchedulerPanics,
 }
@@ -144,7 +150,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 38] = [
+    pub const OF_SCHEDULING: [Bug; 41] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -183,6 +189,9 @@ impl Bug {
         Bug::ProtectedIgnoresIdleMembers,
         Bug::LowerCountTrustsOldVerdict,
         Bug::ScalingDeploysFailure,
+        Bug::HostVolumeFilesIgnored,
+        Bug::StickyDiskFilesIgnored,
+        Bug::UnknownNodesNotAwaited,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.

@@ -8,6 +8,7 @@ pub mod constraint;
 pub mod data;
 pub mod defaults;
 pub mod device;
+pub mod directories;
 pub mod disconnect;
 mod extra_claims;
 mod fill_defaults;
@@ -56,6 +57,7 @@ pub use connect::Connect;
 pub use constraint::{Constraint, Operand};
 pub use data::{Data, Store};
 pub use device::{Numa, RequestedDevice};
+pub use directories::Directory;
 pub use disconnect::Disconnect;
 pub use extra_claims::ExtraClaims;
 pub use group::{

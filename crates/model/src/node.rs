@@ -13,7 +13,7 @@ pub mod target;
 pub mod version;
 pub mod volume;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -133,6 +133,9 @@ pub struct Node {
     pub host_volumes: BTreeMap<String, HostVolume>,
     /// Volumes created at run time, by name. Usable ones also appear in `host_volumes`.
     pub dynamic_volumes: BTreeMap<String, DynamicVolume>,
+    /// The writable host volumes in which the agent has found regular files, without those that jobs have brought.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub filled_volumes: BTreeSet<String>,
     /// Claims on the node's host volumes, maintained by the servers.
     pub volume_claims: Vec<VolumeClaim>,
     /// The CSI plugins that run here as controllers, by id. A monolith is in both lists.

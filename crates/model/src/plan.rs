@@ -1,11 +1,14 @@
 //! A plan: the scheduler's proposed changes. It refers to ids, nodes and ports, and never contains whole jobs.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::alloc::{Allocation, ClientStatus, Leaving};
 use crate::deployment::{Deployment, DeploymentStatusUpdate};
 use crate::eval::{Evaluation, Trigger};
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
+use crate::job::Directory;
 use crate::resources::Assigned;
 
 /// The changes proposed by one evaluation.
@@ -136,6 +139,20 @@ pub struct Placement {
     pub rescheduled: Option<Rescheduled>,
     /// Allocations evicted for this placement.
     pub preempted: Vec<AllocId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inheritance: Option<Box<Inheritance>>,
+}
+
+/// What the scheduler knew of a member's files when it placed the member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct Inheritance {
+    /// See [`crate::alloc::Files::expected`].
+    pub expected: BTreeSet<Directory>,
+    /// See [`crate::alloc::Files::assumed_empty`].
+    pub assumed_empty: BTreeSet<Directory>,
+    /// The job's own volumes that are only caches, and so follow the member to its node.
+    pub own_caches: BTreeSet<String>,
 }
 
 /// The timing of a reschedule.

@@ -38,6 +38,12 @@ pub struct Takeover {
     /// The servers are new, so they do not know which nodes have joined since the backup.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub may_lack_nodes: bool,
+    /// [`Takeover::STRANGERS_NS`] has passed, so no further node will say which volumes it has.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_met_all_nodes: bool,
+    /// The jobs that an operator has allowed to get new volumes of their own.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub undoubted_jobs: BTreeSet<JobKey>,
     /// During the wait: the jobs with data that an operator has run.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub decided_jobs: BTreeSet<JobKey>,

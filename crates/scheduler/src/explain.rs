@@ -15,6 +15,7 @@ mod handover;
 mod health;
 mod history;
 mod holds;
+mod homes;
 mod left_behind;
 mod maintenance;
 mod members;
@@ -58,6 +59,7 @@ pub use failure::{Failure, failures};
 pub use findings::Findings;
 pub use health::{Health, failed_placement, node_state, stalls};
 pub use holds::{dependencies, holds};
+pub use homes::{data_wait, doubted_volumes};
 pub use left_behind::{data_warnings, left_behind};
 pub use maintenance::{node_signs, server_signs};
 pub use next_attempt::NextAttempt;
@@ -68,7 +70,7 @@ pub use ports::port_holder;
 pub use reason::shortage;
 pub use signs::{Gap, PATIENCE_NS, Sign, Timer, signs};
 pub use stop_waits::{awaited_members, excused_members, kept_idle_members, stop_warning};
-pub use volumes::{missing_host_volumes, pinned_wait, volume_waits};
+pub use volumes::{missing_host_volumes, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
 /// One filter step and its node counts.

@@ -1,9 +1,9 @@
 //! Says whether a drain may move an allocation of a protected group. The drainer and the explanations both ask.
 
 use model::id::Seed;
-use model::job::Store;
+use model::job::{Directory, Store};
 use model::{Allocation, Job, TaskGroup};
-use state::State;
+use state::{Binding, Member, State, Tie};
 
 use crate::stack::{PlacementHints, Stack};
 
@@ -15,8 +15,8 @@ pub fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<String> 
     if group.data().iter().any(|data| data.store == Store::Disk { migrates: false }) {
         return Some("its sticky disk would stay behind".to_owned());
     }
-    if let Some(claim) = state.pin_of(alloc) {
-        let (volume, command) = (&claim.volume, claim.release_command(alloc.node_id));
+    if let Some(pin) = pin(state, job, alloc) {
+        let (volume, command) = (&pin.claim.volume, pin.release_command());
         return Some(format!(
             "writes host volume {volume:?} there. {command} lets it move without that data"
         ));
@@ -25,4 +25,17 @@ pub fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<String> 
     stack.enter_group(group, group.count.unsigned_abs() as usize);
     let hints = PlacementHints { index: alloc.index().unwrap_or(0), ..PlacementHints::default() };
     stack.select(group, &hints).is_err().then(|| "no other node can run it".to_owned())
+}
+
+/// The host volume that keeps an allocation's replacement on its node, if one does.
+pub fn pin<'a>(state: &'a State, job: &'a Job, alloc: &Allocation) -> Option<Binding<'a>> {
+    let member = Member::after(alloc, job.group(&alloc.task_group)?);
+    let has_no_other_node = |binding: &Binding<'_>| {
+        binding.tie != Tie::Files
+            || state.nodes().all(|node| node.id == alloc.node_id || !binding.allows(node))
+    };
+    let mut bindings = state.homes(job).bindings(member);
+    bindings.find(|binding| {
+        binding.node_id == alloc.node_id && binding.directory != Directory::Disk && has_no_other_node(binding)
+    })
 }

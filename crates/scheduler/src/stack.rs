@@ -25,7 +25,7 @@ use model::id::{AllocId, NodeId, Seed};
 use model::resources::Assigned;
 use model::resources::used::Used;
 use model::{AllocMetric, AllocatedResources, Job, Node, Plan, TaskGroup};
-use state::State;
+use state::{Homes, Member, State};
 
 use crate::feasible::device::Devices;
 use cluster_view::ClusterView;
@@ -49,6 +49,12 @@ pub struct PlacementHints {
     pub previous: AllocId,
     /// It runs beside the allocation of its name.
     pub canary: bool,
+}
+
+impl PlacementHints {
+    pub(crate) fn member<'a>(&self, group: &'a TaskGroup) -> Member<'a> {
+        Member { group, index: self.index, previous: self.previous, is_canary: self.canary }
+    }
 }
 
 /// The result of a successful placement.
@@ -145,6 +151,10 @@ impl<'a> Stack<'a> {
     /// Whether `distinct_hosts`, `distinct_property` or its volumes keep an allocation of the present group from the node.
     pub(crate) fn is_excluded(&mut self, node: NodeId, hints: &PlacementHints) -> bool {
         self.current.as_mut().is_some_and(|current| current.is_excluded(&self.cluster, node, hints))
+    }
+
+    pub(crate) fn homes(&self) -> &Homes<'a> {
+        self.cluster.homes()
     }
 
     pub(crate) fn job(&self) -> &'a Job {

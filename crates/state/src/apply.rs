@@ -13,6 +13,7 @@ mod deployment;
 mod deployment_view;
 mod eval;
 mod feature_level;
+mod files;
 mod first_level;
 mod holds;
 mod host_volume_events;

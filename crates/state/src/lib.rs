@@ -35,6 +35,7 @@ pub use state::csi::plugins::{Controller, Instances, Plugin};
 pub use state::csi::steps::VolumeStep;
 pub use state::dependencies::{Readiness, Unmet};
 pub use state::gate::Gate;
+pub use state::homes::{Binding, Doubt, Home, Homes, Member, Tie};
 pub use state::membership::MachineStanding;
 pub use state::pacing::Round;
 pub use state::progress::{Healthy, Progress};

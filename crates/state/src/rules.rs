@@ -192,6 +192,8 @@ pub(crate) enum Rule {
     ReleasedClaimsStayReleased,
     /// The purge of a node evaluates the jobs that wait for its volumes. Before, they went on waiting.
     PurgesEndTheWaitForVolumes,
+    /// Allocations and nodes store where they have files, and a placement what it expects. Before, only claims bound.
+    FilesBindMembers,
 }
 
 impl Rule {
@@ -285,7 +287,9 @@ impl Rule {
             | KeptVersionsAreStable
             | DataPassesInTurn
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
-            ReleasedClaimsStayReleased | PurgesEndTheWaitForVolumes => FeatureLevel::RELEASE_0_7,
+            ReleasedClaimsStayReleased | PurgesEndTheWaitForVolumes | FilesBindMembers => {
+                FeatureLevel::RELEASE_0_7
+            }
         }
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod dependencies;
 pub(crate) mod difference;
 mod disks;
 pub(crate) mod gate;
+pub(crate) mod homes;
 pub(crate) mod membership;
 pub(crate) mod mesh;
 pub(crate) mod pacing;

@@ -10,6 +10,9 @@ use model::AllocId;
 use crate::dir::{Rules, existing};
 use crate::{CONTROL, Dir, TaskDirs, secrets, users};
 
+/// The directory in `alloc_dir` for the files of allocations that an agent has forgotten.
+const SET_ASIDE: &str = "set-aside";
+
 /// Where an allocation has its files. It holds no descriptor, and the directory need not exist.
 #[derive(Debug, Clone, Default)]
 pub struct AllocDir {
@@ -108,6 +111,21 @@ impl AllocDir {
         let Some(root) = self.open_plain().ok().filter(|_| self.is_own()) else { return Ok(()) };
         self.tasks().iter().try_for_each(|task| task.release_pins().and_then(|()| task.forget_held()))?;
         root.names()?.filter_map(|name| root.dir(name).ok()).try_for_each(|task| secrets::unmount(&task))
+    }
+
+    /// Moves the tasks' data and logs to a directory of the same name in `set-aside` beside it, and returns its path.
+    /// Secrets stay behind. None of the tasks may be running.
+    pub fn set_aside(&self) -> io::Result<PathBuf> {
+        self.unmount()?;
+        let (root, (parent, name)) = (self.open_plain()?, self.open_parent()?);
+        let aside = parent.keep_dir(SET_ASIDE, 0o700)?.keep_dir(name, 0o700)?;
+        let locals = self.tasks().into_iter().map(|task| (task.name, "local"));
+        for (owner, kept) in locals.chain(["data", "logs"].map(|kept| ("alloc".to_owned(), kept))) {
+            if let Some(from) = existing(root.dir(&owner))? {
+                existing(from.rename(kept, &aside.keep_dir(&owner, 0o700)?, kept))?;
+            }
+        }
+        Ok(self.path.with_file_name(SET_ASIDE).join(name))
     }
 
     /// Unmounts and removes the directory. One that is missing, or that another program has filled, is left alone.

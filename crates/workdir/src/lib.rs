@@ -8,6 +8,7 @@
 
 mod access_list;
 mod alloc_dir;
+mod contents;
 mod csi_dirs;
 mod dir;
 mod dir_identity;
@@ -27,6 +28,7 @@ mod users;
 mod write;
 
 pub use alloc_dir::AllocDir;
+pub use contents::Extent;
 pub use csi_dirs::{CsiDirs, dir_name};
 pub use dir::Dir;
 pub use dir_identity::DirIdentity;

@@ -18,6 +18,18 @@ impl App {
         let committed = self.propose(Command::Operate { operation }).await?;
         operated(committed.index, committed.outcome)
     }
+
+    /// Commits one operation after the other, up to the first that fails. Returns the index of the last.
+    pub async fn operate_each(
+        &self,
+        operations: impl IntoIterator<Item = Operation>,
+    ) -> Result<u64, ApiError> {
+        let mut index = self.state().index();
+        for operation in operations {
+            index = self.operate(operation).await?.index;
+        }
+        Ok(index)
+    }
 }
 
 /// Converts the outcome of an operation to a result.

@@ -135,7 +135,7 @@ async fn open(
         Some(AgentMessage { body: Some(FromAgent::Hello(hello)), .. }) => hello,
         _ => return Err(Status::invalid_argument("the first message of a session must be Hello")),
     };
-    let epoch = app.raft.epoch();
+    let (epoch, first_level) = (app.raft.epoch(), app.state().feature_level());
     // After a backup is restored into a new cluster, agents keep their old cluster id.
     let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
     let agent = match admit(app, hello.clone(), peer).await {
@@ -151,6 +151,7 @@ async fn open(
         .await
         .map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let owed = inventory::owed(app, &agent).await?;
+    let level = app.state().feature_level();
     let consul_is_found = app.services().uses_found_consul();
     let welcome = Welcome {
         consul_url: if consul_is_found {
@@ -163,7 +164,8 @@ async fn open(
         tasks_log_in: app.options.consul.task_identity.is_some(),
         access: signer.as_ref().map(|signer| signer.access.clone()),
         cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
-        epoch: epoch.clone(),
+        // In a new epoch an agent repeats its reports, of which a lower level may have dropped a part.
+        epoch: format!("{epoch}/{level}"),
         heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
         index: app.state().index(),
         servers: app.machines().server_addresses(),
@@ -180,6 +182,9 @@ async fn open(
     let session_guard = Sessions::enter(app, agent.node_id, run, signer.clone(), to_agent.clone());
     if app.raft.epoch() != epoch {
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
+    }
+    if first_level >= model::FeatureLevel::OLDEST_SERVED && first_level != app.state().feature_level() {
+        return Err(Status::unavailable("the feature level has risen meanwhile"));
     }
     tracing::info!(node = %agent.node_id, "agent session opened");
     if let Some(restored_index) = owed {

@@ -8,6 +8,7 @@ mod counts;
 mod disconnects;
 mod doubles;
 mod excuse;
+pub(crate) mod files;
 mod finality;
 mod hangs;
 mod holds;
@@ -86,6 +87,7 @@ pub(crate) struct Checker {
     lasting: BTreeMap<(&'static str, String), i64>,
     availability: availability::Ledger,
     budget: budget::Ledger,
+    files: files::Ledger,
     finality: finality::Ledger,
     convergence: convergence::Ledger,
     holds: holds::Ledger,
@@ -150,6 +152,7 @@ impl Checker {
     ) {
         self.note_reverts(state, events);
         self.note_holds(state);
+        self.note_told_files(state);
         let mut has_taken = false;
         for event in events {
             match event {

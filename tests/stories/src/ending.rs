@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::{EvalStatus, Job, JobType, TaskGroup};
 
 use crate::check::{Breach, Excuse};
-use crate::job::is_pinned;
+use crate::job::{is_pinned, writes_files};
 use crate::process::Process;
 use crate::world::World;
 
@@ -143,9 +143,9 @@ impl World {
         self.purge_dead_nodes_after_restore();
     }
 
-    /// A job cannot leave the machine of its own or its sticky volume, so a spare node gives it no room.
+    /// A job cannot leave the machine of its data, so a spare node gives it no room.
     fn enlarge_machines_for_bound_jobs(&mut self) {
-        let is_bound = |job: &Job| job.brings_volumes() || job.task_groups.iter().any(is_sticky);
+        let is_bound = |job: &Job| job.brings_volumes() || job.task_groups.iter().any(stays_with_its_data);
         if self.state.jobs().any(|(_, job, _)| is_bound(job)) {
             for machine in &mut self.machines {
                 machine.node.resources.cpu_shares = machine.node.resources.cpu_shares.max(3_000);
@@ -158,13 +158,22 @@ impl World {
     /// excludes. An operator deletes that claim before the deployment fails at its deadline.
     fn release_claims_of_latecomers(&mut self) {
         let is_bound = |job: &Job| {
-            job.dependencies().next().is_some()
-                && (job.brings_volumes() || job.task_groups.iter().any(is_pinned))
+            let comes_late = job.dependencies().next().is_some()
+                && (job.brings_volumes() || job.task_groups.iter().any(is_pinned));
+            (comes_late || self.has_files_in_its_way(job))
                 && self.state.evals_of_job(&job.key()).any(|eval| eval.status == EvalStatus::Blocked)
         };
         let bound = self.state.jobs().filter(|(_, job, _)| is_bound(job));
         let ids: Vec<_> = bound.map(|(_, job, _)| job.id.clone()).collect();
         ids.iter().for_each(|id| self.release_claims(id));
+        for job in Vec::from_iter(self.state.jobs().map(|(_, job, _)| job.clone())) {
+            self.end_doubt(&job);
+        }
+    }
+
+    /// An older version may also write its first files after the good one was submitted.
+    fn has_files_in_its_way(&self, job: &Job) -> bool {
+        self.state.homes(job).all().iter().any(|binding| binding.tie == state::Tie::Files)
     }
 
     /// Waits until no deployment runs by itself any more. Returns whether the cluster has become quiet too.
@@ -182,6 +191,8 @@ impl World {
             if promote {
                 self.release_claims_of_latecomers();
             }
+            // A node that is gone for good keeps its disks.
+            self.jobs_that_await_files().iter().for_each(|id| self.release_claims(id));
             let briefly = std::mem::take(&mut self.checker.were_promotable);
             unattended.extend(waiting.into_iter().chain(briefly).filter(|_| !promote));
             self.tick();
@@ -242,7 +253,7 @@ fn fit_contested_volume(job: &str, group: &mut TaskGroup) {
 /// Gives the group a program that works, and settings with which it can be deployed.
 fn make_good(job: &str, group: &mut TaskGroup) {
     // A canary would be a second writer, or be bound to a node that has no room for it.
-    if (has_contested_volume(group) || is_pinned(group) || is_sticky(group))
+    if (has_contested_volume(group) || is_pinned(group) || stays_with_its_data(group))
         && let Some(update) = &mut group.update
     {
         update.canary = 0;
@@ -263,6 +274,6 @@ fn make_good(job: &str, group: &mut TaskGroup) {
     }
 }
 
-fn is_sticky(group: &TaskGroup) -> bool {
-    group.volumes.values().any(|volume| volume.sticky)
+fn stays_with_its_data(group: &TaskGroup) -> bool {
+    group.volumes.values().any(|volume| volume.sticky) || writes_files(group)
 }

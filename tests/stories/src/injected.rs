@@ -23,8 +23,13 @@ pub fn find_injected(bug: Bug, mut seeds: Range<u64>) -> Option<(u64, Breach)> {
 
 /// The promise that has to find the bug, if another would find it first, and hide that this one checks nothing.
 fn own_promise(bug: Bug) -> Option<&'static str> {
-    matches!(bug, Bug::JobsShareTheirVolumes | Bug::PurgeForgetsOwnVolumes)
-        .then_some(crate::own_volumes::PROMISE)
+    match bug {
+        Bug::JobsShareTheirVolumes | Bug::PurgeForgetsOwnVolumes | Bug::UnknownNodesNotAwaited => {
+            Some(crate::own_volumes::PROMISE)
+        }
+        Bug::HostVolumeFilesIgnored | Bug::StickyDiskFilesIgnored => Some(crate::check::files::PROMISE),
+        _ => None,
+    }
 }
 
 fn needed_features(bug: Bug) -> &'static [Feature] {
@@ -46,6 +51,8 @@ fn needed_features(bug: Bug) -> &'static [Feature] {
         Bug::FirmwareIgnored => &[Feature::Accidents, Feature::Protected],
         Bug::ProtectedEvicted | Bug::ProtectedLeavesItsVolume => &[Feature::Protected, Feature::HostVolumes],
         Bug::JobsShareTheirVolumes | Bug::PurgeForgetsOwnVolumes => &[Feature::OwnVolumes],
+        Bug::HostVolumeFilesIgnored | Bug::StickyDiskFilesIgnored => &[Feature::Newcomers],
+        Bug::UnknownNodesNotAwaited => &[Feature::OwnVolumes, Feature::Restores],
         Bug::LateNodeNotAwaited => &[Feature::Restores, Feature::Volumes],
         _ => &[],
     }

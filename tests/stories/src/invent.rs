@@ -135,6 +135,7 @@ impl Author {
             (Feature::Volumes, &volumes::CSI_VERBS),
             (Feature::HostVolumes, &volumes::HOST_VERBS),
             (Feature::OwnVolumes, &volumes::OWN_VERBS),
+            (Feature::Newcomers, &volumes::NEWCOMER_VERBS),
         ] {
             vocabularies.extend(self.has(feature).then_some(verbs));
         }
@@ -232,7 +233,7 @@ impl Author {
             "node" => return self.node(),
             "scale" | "stop-alloc" | "interrupt" | "crash" => format!("{verb} {job} {number}"),
             "drain" => format!("drain n{node} {}", self.random.pick(&[-1, 10, 60, 60, 0])),
-            "undrain" | "silence" | "back" | "die" => format!("{verb} n{node}"),
+            "undrain" | "silence" | "back" | "die" | "copy" => format!("{verb} n{node}"),
             "eligibility" => {
                 format!("{} n{node}", self.random.pick(&["ineligible", "ineligible", "eligible"]))
             }

@@ -151,9 +151,16 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
             group.tasks[0].services = vec![Service { name: "x".into(), checks, ..Service::default() }].into();
         }
         "sticky" => group.ephemeral_disk.sticky = true,
+        "migrates" => group.ephemeral_disk.migrate = true,
+        "cache" => {
+            let all = group.volumes.keys().map(String::as_str).chain(["ephemeral_disk"]);
+            group.meta.insert("drover_cache".into(), Vec::from_iter(all).join(","));
+        }
         "cpu" => group.tasks[0].resources.cpu = number(value),
         "memory" => group.tasks[0].resources.memory_mb = number(value),
-        "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
+        "release" | "run" | "shutdown" | "writes" => {
+            drop(group.tasks[0].env.insert(key.into(), value.into()))
+        }
         other => panic!("no word of a job: {other}"),
     }
 }
@@ -211,6 +218,15 @@ pub(crate) fn has_exclusive_volume(group: &TaskGroup) -> bool {
     group
         .csi_claims(0)
         .any(|claim| !claim.request.read_only && claim.request.access_mode != "multi-node-multi-writer")
+}
+
+pub(crate) fn is_cache(group: &TaskGroup) -> bool {
+    group.meta.contains_key("drover_cache")
+}
+
+/// True if the group's task leaves files in its host volumes and on its disk.
+pub(crate) fn writes_files(group: &TaskGroup) -> bool {
+    group.tasks[0].env.contains_key("writes")
 }
 
 /// True if the group is protected and writes a host volume.

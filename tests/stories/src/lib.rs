@@ -1,8 +1,8 @@
 //! Tells generated stories to the real state, scheduler and controllers, and checks the promises of
 //! `docs/reference/promises.md` after every command.
 //!
-//! A story is text, one step on a line. `step.rs`, `pacing.rs`, `storage.rs`, `restore.rs`, `accident.rs` and
-//! `identity.rs` list the steps. Nodes and the clock are modelled, and there is no raft.
+//! A story is text, one step on a line. `step.rs`, `pacing.rs`, `storage.rs`, `restore.rs`, `accident.rs`,
+//! `files.rs` and `identity.rs` list the steps. Nodes and the clock are modelled, and there is no raft.
 //!
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose first line
 //! is `previous` begins at the feature level of the previous release, until the step `raise`.
@@ -13,6 +13,7 @@ mod accident;
 mod check;
 mod ending;
 mod federation;
+mod files;
 mod identity;
 mod injected;
 mod invent;

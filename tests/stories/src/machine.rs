@@ -117,6 +117,7 @@ impl World {
         }
         self.bring_volumes(at);
         let unmounted = self.mount_volumes(at, connected);
+        let lack_files = self.set_up_files(at);
         let Machine { processes, node, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
@@ -131,6 +132,7 @@ impl World {
             let lacks_secret = self.accidents.lost_secrets.contains(&process.alloc.job_id);
             process.suffer(self.now_ns, lacks_secret);
             let waits = unmounted.contains(&process.alloc.id)
+                || lack_files.contains(&process.alloc.id)
                 || lacks_secret
                 || node.holds_back(&process.alloc)
                 || self.accidents.jammed.contains(&node.name)
@@ -147,6 +149,7 @@ impl World {
         for process in processes.values_mut() {
             process.is_end_withheld = node.withholds_end(&process.alloc);
         }
+        self.write_files(at);
         let news = self.machines[at].processes.values().any(Process::has_news);
         if connected && news && !self.is_late() {
             let Machine { id, processes, node, .. } = &mut self.machines[at];

@@ -3,7 +3,7 @@
 //! | step | what happens |
 //! |---|---|
 //! | `hold JOB N` | An operator holds an allocation stopped. |
-//! | `proceed JOB` | An operator lets the job's stops go on without the members that they wait for. |
+//! | `proceed JOB` | An operator lets the job's stops go on without the members that they wait for, and the job make the volumes that a restore has left in doubt. |
 //! | `heal` | The illnesses of `accident.rs` end, and all that is held is released. |
 
 use model::job::Excused;
@@ -29,6 +29,7 @@ impl World {
     }
 
     pub(crate) fn proceed(&mut self, job: &Job) {
+        self.end_doubt(job);
         let names = scheduler::explain::awaited_members(&self.state, job, self.now_ns);
         if !names.is_empty() {
             self.checker.asked_to_run(&job.id);

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::node::{DynamicVolume, HostVolume};
-use model::{AllocId, Allocation, NodeId};
+use model::takeover::Takeover;
+use model::{AllocId, Allocation, Job, NodeId};
 use state::{Command, Operation};
 
 use crate::world::World;
@@ -59,6 +60,14 @@ impl World {
         self.disks.released.extend(allocs.map(|alloc| alloc.id));
     }
 
+    /// The part of `job proceed` that concerns volumes.
+    pub(crate) fn end_doubt(&mut self, job: &Job) {
+        if !scheduler::explain::doubted_volumes(&self.state, job).is_empty() {
+            self.give_up_own_volumes(&job.id);
+            self.apply(Command::Operate { operation: Operation::EndDoubt { job: Some(job.key()) } });
+        }
+    }
+
     /// A forced purge of a node gives up all that its machine has.
     pub(crate) fn give_up_volumes_on(&mut self, machine: &str) {
         let own = self.disks.directories.iter_mut().filter(|((name, _), _)| name == machine);
@@ -100,9 +109,17 @@ impl World {
         // Periodic and dispatched runs have their parent's volumes.
         let job = alloc.job.registered_id().to_owned();
         let subject = format!("{}@{}", alloc.name, key.0);
-        // After a restore, the servers cannot know of a node that has not called them, or that an operator has purged.
-        let is_known =
-            |other: &Directory| self.state.takeover().is_none() || self.state.node(other.node).is_some();
+        // After a restore, the servers cannot know of a node that an operator has purged. New ones wait for those that
+        // have not called them, from the level of this release on.
+        let is_past = |takeover: &Takeover| self.now_ns >= takeover.began_ns + 3_600 * crate::SECOND_NS;
+        let is_known = |other: &Directory| {
+            let awaits_all =
+                alloc.create_index > self.state.restored_index() && self.checker.is_since_upgrade(alloc);
+            self.state
+                .takeover()
+                .is_none_or(|takeover| takeover.may_lack_nodes && awaits_all && !is_past(takeover))
+                || self.state.node(other.node).is_some()
+        };
         let has_its_own = self.disks.directories.values().any(|other| {
             (&other.job, &other.purpose) == (&job, &purpose) && !other.is_given_up && is_known(other)
         });
@@ -110,7 +127,7 @@ impl World {
             Some(found) if found.job != job => {
                 self.checker.broken(PROMISE, "a job gets another's volume", subject)
             }
-            None if has_its_own && !is_given_up => {
+            None if has_its_own && !is_given_up && !crate::job::is_cache(&alloc.job.task_groups[0]) => {
                 self.checker.broken(PROMISE, "a job gets a fresh volume", subject)
             }
             _ => {}

@@ -9,6 +9,7 @@ mod turn;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::job::Directory;
 use model::service_registration::{CheckState, Details, Health};
 use model::{
     AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, EventKind, JobType,
@@ -58,6 +59,9 @@ pub(crate) struct Process {
     pub(crate) crashes_ns: Vec<i64>,
     /// The events of accidents. Those of `task` only tell whether it was stopped.
     history: TaskState,
+    pub(crate) found_files: Option<BTreeSet<Directory>>,
+    /// Its agent has looked at its directories after its end.
+    pub(crate) has_had_last_look: bool,
 }
 
 impl Process {
@@ -80,6 +84,8 @@ impl Process {
             is_deaf: false,
             crashes_ns: Vec::new(),
             history: TaskState::default(),
+            found_files: None,
+            has_had_last_look: false,
         }
     }
 
@@ -117,6 +123,27 @@ impl Process {
 
     pub(crate) fn alive(&self) -> bool {
         matches!(self.phase, Phase::Running(_) | Phase::Stopping(_))
+    }
+
+    pub(crate) fn has_started(&self) -> bool {
+        self.task.started_at_ns != 0
+    }
+
+    /// For a task that has started.
+    pub(crate) fn has_written(&self, now_ns: i64) -> bool {
+        match self.setting("writes") {
+            "start" => true,
+            "late" => self.alive() && now_ns >= self.task.started_at_ns + 4 * SECOND_NS,
+            "end" => self.phase == Phase::Ended(ClientStatus::Complete),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn note_files(&mut self, found: BTreeSet<Directory>) {
+        if !std::mem::replace(&mut self.has_had_last_look, matches!(self.phase, Phase::Ended(_))) {
+            self.unreported |= self.found_files.as_ref() != Some(&found);
+            self.found_files = Some(found);
+        }
     }
 
     pub(crate) fn ended(&self) -> bool {
@@ -265,6 +292,7 @@ impl Process {
             restart: self.turns.report,
             deployment_id: self.watched.map(|(id, _)| id).unwrap_or_default(),
             services: has_service.then(|| vec![self.registration(node)]),
+            found_files: self.found_files.clone(),
             modify_time_ns: now_ns,
             ..AllocUpdate::default()
         }

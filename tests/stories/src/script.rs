@@ -109,6 +109,10 @@ impl Script {
         Seen::new(&self.world.state, id)
     }
 
+    pub fn has_job(&self, id: &str) -> bool {
+        self.world.state.job(&JobKey::new("default", id)).is_some()
+    }
+
     /// Why a node needs attention now, if it does.
     pub fn node_conditions(&self, name: &str) -> Option<model::condition::Conditions> {
         let state = &self.world.state;

@@ -55,6 +55,7 @@ impl World {
             "heal" => self.heal(),
             "mend-all" => self.mend_all(),
             "release" => self.release_claims(name),
+            "copy" => self.copy_files(name),
             "rebalance" => drop(self.rebalance()),
             "save" => self.backup = Some(self.state.clone()),
             "restore" => self.restore(name == "new"),
@@ -115,13 +116,15 @@ impl World {
 
     /// `volume claim delete` for all claims of a job.
     pub(crate) fn release_claims(&mut self, job: &str) {
-        let own = self.state.sticky_claims().filter(|(_, claim)| claim.job_id == job);
-        let claims: Vec<_> = own.map(|(node, claim)| (node.id, claim.id(node.id))).collect();
+        let claims = Vec::from_iter(self.state.claims().filter(|(_, claim)| claim.job_id == job));
         self.checker.asked_to_release(job);
+        self.checker.files_are_given_up(|alloc| alloc.job.registered_id() == job || alloc.job_id == job);
         self.give_up_own_volumes(job);
-        for (node_id, id) in claims {
-            let operation = Operation::DeleteVolumeClaim { node_id, id, seed: self.seed() };
-            self.apply(Command::Operate { operation });
+        for (node_id, claim) in claims {
+            let seed = self.seed();
+            for operation in self.state.release_of_claim(node_id, &claim, seed) {
+                self.apply(Command::Operate { operation });
+            }
         }
     }
 
@@ -166,14 +169,21 @@ impl World {
                 Command::SetNodeEligibility { node_id, eligibility: Eligibility::Ineligible, seed }
             }
             "purge-node"
-                if self.state.node(node_id).is_some_and(|node| self.state.awaited_volume(node).is_some()) =>
+                if self.state.node(node_id).is_some_and(|node| self.state.awaited_data(node).is_some()) =>
             {
                 return;
             }
             "purge-node" | "force-purge" => {
                 // The servers cannot reach a node that they have forgotten.
                 machine.last_away_ns = now_ns;
-                Command::Operate { operation: Operation::PurgeNode { node_id, seed } }
+                let node = self.state.node(node_id).filter(|_| verb == "force-purge");
+                let release = node.and_then(|node| self.state.release_of_files_on(node, None));
+                if node.is_some() {
+                    self.checker.files_are_given_up(|alloc| alloc.node_id == node_id);
+                }
+                self.apply(Command::Operate { operation: Operation::PurgeNode { node_id, seed } });
+                let Some(operation) = release else { return };
+                Command::Operate { operation }
             }
             "back" => {
                 machine.silent_since_ns.take_if(|_| !machine.dead);

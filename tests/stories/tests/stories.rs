@@ -7,6 +7,7 @@ mod rules {
     mod clones;
     mod counts;
     mod failed_releases;
+    mod files;
     mod finality;
     mod late_nodes;
     mod maintenance;
@@ -57,4 +58,9 @@ fn generated_stories_keep_every_promise() {
 #[test]
 fn generated_stories_with_data_and_restores_keep_every_promise() {
     seeds_keep_every_promise(60, &[Feature::HostVolumes, Feature::Protected, Feature::Restores]);
+}
+
+#[test]
+fn generated_stories_of_newcomers_keep_every_promise() {
+    seeds_keep_every_promise(60, &[Feature::Newcomers]);
 }

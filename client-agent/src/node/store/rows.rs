@@ -71,7 +71,7 @@ impl JobId {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub(crate) struct AllocRow {
-    /// The allocation as the servers sent it, without its job.
+    /// The allocation as the servers sent it, without its job, and with the files that this agent has found.
     pub(crate) alloc: Allocation,
     pub(crate) health: HealthRow,
     /// The servers no longer list the allocation; it is deleted once its tasks have ended.
@@ -91,6 +91,8 @@ pub(crate) struct AllocRow {
     /// rows of earlier releases.
     pub(crate) line: Vec<AllocId>,
     pub(crate) withdrawn: WithdrawalRow,
+    /// The files that its disk had before its start may be a predecessor's data.
+    pub(crate) inherits_files: bool,
 }
 
 /// Since when services are out of the catalogue, as far as a `shutdown_delay` counts from then. Times are ns since 1970.

@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
+use model::job::Directory;
 use model::node::DynamicVolume;
 use model::node::volume::MKDIR;
 use model::{Allocation, Node};
 use workdir::DirIdentity;
 
-use super::{Volumes, mkdir};
+use super::{Volumes, files, mkdir};
 
 /// While this lives, the node needs attention for a task that waits.
 pub(crate) struct Complaint {
@@ -34,6 +35,7 @@ impl Volumes {
             };
             let is_guarded = request.create || pinning.contains(&&request.source);
             let found = look(path.clone().into()).await;
+            let identity = found.as_ref().ok().map(|(identity, _)| *identity);
             let admitted = found.and_then(|(identity, is_empty)| {
                 self.directories.lock().admit(&name, identity, is_empty, is_guarded)
             });
@@ -52,8 +54,35 @@ impl Volumes {
                 }
                 _ => {}
             }
+            if let Some(identity) = identity
+                && !self.admit_writer(alloc, &name, identity, &path).await
+            {
+                return Some(format!(
+                    "Host volume {name:?} has lost its files. {}. Or put them back into {path}",
+                    self.confirmation(&name)
+                ));
+            }
         }
         None
+    }
+
+    /// False if the allocation would start on an empty directory in place of its member's files.
+    async fn admit_writer(&self, alloc: &Allocation, name: &str, identity: DirIdentity, path: &str) -> bool {
+        let directory = Directory::Volume(name.to_owned());
+        let needs_files = alloc.has_files_in(&directory)
+            && alloc.kept_directories().any(|kept| kept == directory)
+            && !self.directories.lock().may_be_empty(name, &identity, alloc.found_files().is_some());
+        let path = PathBuf::from(path);
+        if needs_files
+            && !runtime::task::spawn_blocking(move || files::has_files(&path)).await.unwrap_or(false)
+        {
+            return false;
+        }
+        if alloc.written_directories().any(|written| written == directory) {
+            // Without the note, a directory that the task empties passes for a lost one.
+            let _ = self.directories.lock().note_writer(name, identity);
+        }
+        true
     }
 
     pub(crate) fn complain(self: &Arc<Self>, sentence: &str) -> Complaint {
@@ -85,7 +114,7 @@ impl Volumes {
             }
         }
         let (identity, _) = look(path.to_owned()).await.map_err(failed)?;
-        self.directories.lock().trust(name, identity).map_err(failed)?;
+        self.directories.lock().confirm(name, identity).map_err(failed)?;
         self.availability.lock().known_disks.trust(path);
         tracing::info!(volume = name, "an operator has confirmed the directory of a host volume");
         self.node.volumes_in_doubt.notify_one();

@@ -14,6 +14,16 @@ struct Seen {
     identity: DirIdentity,
     /// A protected group or the job that has brought it has used it. Only an operator can then put another in its place.
     is_guarded: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    written: Option<Written>,
+}
+
+/// The directory with which a task that writes to the volume has last started.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Written {
+    identity: DirIdentity,
+    /// It had no files while such a task ran, as a queue has none at times, or an operator has accepted it as it is.
+    is_rightly_empty: bool,
 }
 
 pub(super) struct KnownDirectories {
@@ -50,7 +60,8 @@ impl KnownDirectories {
             known.map_or(!(self.has_forgotten && is_empty), |known| known.identity.matches(&identity));
         let was_guarded = known.is_some_and(|known| known.is_guarded);
         if is_same || !(is_guarded || was_guarded) {
-            self.put(volume, Some(Seen { identity, is_guarded: is_guarded || was_guarded }))?;
+            let written = known.and_then(|known| known.written);
+            self.put(volume, Some(Seen { identity, is_guarded: is_guarded || was_guarded, written }))?;
         }
         Ok(is_same || !is_guarded)
     }
@@ -58,7 +69,41 @@ impl KnownDirectories {
     /// The agent has made the directory, or an operator has confirmed it.
     pub(super) fn trust(&mut self, volume: &str, identity: DirIdentity) -> io::Result<()> {
         let is_guarded = self.is_guarded(volume);
-        self.put(volume, Some(Seen { identity, is_guarded }))
+        self.put(volume, Some(Seen { identity, is_guarded, written: None }))
+    }
+
+    /// An operator has accepted the directory, even if it is empty.
+    pub(super) fn confirm(&mut self, volume: &str, identity: DirIdentity) -> io::Result<()> {
+        self.trust(volume, identity)?;
+        self.set_written(volume, Written { identity, is_rightly_empty: true })
+    }
+
+    /// True if the directory's lack of files is no loss. An allocation that `has_run` there may have removed them itself.
+    pub(super) fn may_be_empty(&self, volume: &str, identity: &DirIdentity, has_run: bool) -> bool {
+        self.written(volume, identity).is_some_and(|written| written.is_rightly_empty || has_run)
+    }
+
+    /// Notes that a task is about to write to the directory.
+    pub(super) fn note_writer(&mut self, volume: &str, identity: DirIdentity) -> io::Result<()> {
+        let known = self.written(volume, &identity);
+        self.set_written(volume, known.unwrap_or(Written { identity, is_rightly_empty: false }))
+    }
+
+    /// Notes what a writer's look has found. Returns false if writers have had another directory.
+    pub(super) fn note_files(&mut self, volume: &str, identity: DirIdentity, has_files: bool) -> bool {
+        let Some(written) = self.written(volume, &identity) else { return false };
+        // The next look tries again.
+        let _ = self.set_written(volume, Written { is_rightly_empty: !has_files, ..written });
+        true
+    }
+
+    fn written(&self, volume: &str, identity: &DirIdentity) -> Option<Written> {
+        self.by_volume.get(volume)?.written.filter(|written| written.identity.matches(identity))
+    }
+
+    fn set_written(&mut self, volume: &str, written: Written) -> io::Result<()> {
+        let Some(seen) = self.by_volume.get(volume).copied() else { return Ok(()) };
+        self.put(volume, Some(Seen { written: Some(written), ..seen }))
     }
 
     pub(super) fn forget(&mut self, volume: &str) -> io::Result<()> {

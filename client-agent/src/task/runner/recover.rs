@@ -11,11 +11,16 @@ use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::node::store::task_row::Phase;
 use crate::task::event;
+use crate::task::given_files::GivenFiles;
 use crate::task::hook::directories::open_to_user;
+use crate::task::interpolate::Budget;
+use crate::task::scope::Scope;
+use crate::task::templates::Site;
 
 impl TaskRunner {
     /// Its report tells the allocation runner that the task's state can be trusted.
     pub(super) async fn recover(&mut self) -> Result<(), RunnerCancelled> {
+        self.make_up_given_files();
         let stored = self.row.clone();
         let ended = match self.driver() {
             Some(driver) => self.find_process(driver.as_ref()).await,
@@ -43,6 +48,22 @@ impl TaskRunner {
             self.acknowledge(handle).await;
         }
         Ok(())
+    }
+
+    /// An agent of release 0.6 has kept no such note, and a power cut may have lost it.
+    fn make_up_given_files(&self) {
+        let is_due =
+            self.row.furnished && self.alloc.borrow().has_lasting_disk() && self.dirs.open_control().is_ok();
+        if let Some(driver) = self.driver().filter(|_| is_due && GivenFiles::read(&self.dirs).is_none()) {
+            let site = self.site(self.row.generation);
+            let scope = Scope::before_templates(
+                &self.context.inputs,
+                &site,
+                driver.abilities().root,
+                &Budget::default(),
+            );
+            GivenFiles::make_up(&site, &Site::of(&site, scope, &self.context.node));
+        }
     }
 
     fn may_run_unseen(&self) -> bool {

@@ -31,7 +31,7 @@ pub(crate) struct Site {
     /// The task's values, with the paths that the task itself sees.
     pub(crate) scope: Scope,
     /// The files with the task's identities and its Vault token, which change with each renewal.
-    pub(super) token_files: BTreeSet<PathBuf>,
+    pub(crate) token_files: BTreeSet<PathBuf>,
     pub(crate) node: Arc<Node>,
     /// Namespace of the job.
     pub(crate) namespace: String,

@@ -244,7 +244,7 @@ static MIGRATE: Block = Block {
     optional: &["Surge"],
     ..EMPTY
 };
-static DISK: Block = Block { fields: same!["Migrate", "SizeMB", "Sticky"], ..EMPTY };
+static DISK: Block = Block { fields: same!["Migrate", "SizeMB", "Sticky"], optional: &["Cache"], ..EMPTY };
 static UPDATE: Block = Block {
     fields: same![
         "AutoPromote",
@@ -288,7 +288,7 @@ static STATIC_PORT: Block =
 static DYNAMIC_PORT: Block = Block { fields: same!["HostNetwork", "Label", "To"], ..EMPTY };
 static VOLUME: Block = Block {
     fields: same!["AccessMode", "AttachmentMode", "Name", "PerAlloc", "ReadOnly", "Source", "Sticky", "Type",],
-    optional: &["Create", "Shared"],
+    optional: &["Cache", "Create", "Shared"],
     objects: child!["MountOptions" as "MountOptions": Comparison::One(&MOUNT_OPTIONS)],
     ..EMPTY
 };

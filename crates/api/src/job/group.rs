@@ -73,6 +73,9 @@ shape! {
     }
     /// The disk space of an allocation, for its files and logs.
     Disk as "EphemeralDisk" {
+        /// If true, a sticky or migrating disk is only a cache, so a replacement may start without its files. Nomad does
+        /// not have this.
+        "Cache" cache: Option<bool> = empty,
         /// If true, a replacement gets the data of its predecessor, also from another node.
         "Migrate" migrate: Option<bool>,
         /// The space to reserve, in MiB. Tasks that write more get an event and are not stopped.
@@ -168,6 +171,7 @@ impl TaskGroup {
                 sticky: disk.sticky.unwrap_or(default_disk.sticky),
                 size_mb: disk.size_mb.unwrap_or(default_disk.size_mb),
                 migrate: disk.migrate.unwrap_or(default_disk.migrate),
+                cache: disk.cache.unwrap_or(default_disk.cache),
             },
             meta: self.meta.0,
             networks: self.networks.0.into_iter().map(Network::into_model).collect(),
@@ -236,6 +240,7 @@ impl From<&model::TaskGroup> for TaskGroup {
             reschedule_policy: group.reschedule_policy.as_ref().map(Reschedule::from),
             tasks: Some(group.tasks.iter().map(|task| task_of(group, task)).collect()),
             ephemeral_disk: Some(Disk {
+                cache: disk.cache.then_some(true),
                 sticky: Some(disk.sticky),
                 size_mb: Some(disk.size_mb),
                 migrate: Some(disk.migrate),

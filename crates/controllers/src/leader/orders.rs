@@ -97,6 +97,9 @@ impl Leader {
             }
             return;
         }
+        if state.awaits_unknown_nodes() && !state.asks_strangers(now.wall_ns) {
+            self.order(Topic::Takeover, Command::Operate { operation: Operation::EndDoubt { job: None } });
+        }
         self.drainer.note_time(state, now);
         // A decision counts the allocations that are moving, so it has to see the last one.
         if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains(topic)) {

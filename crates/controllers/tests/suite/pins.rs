@@ -299,7 +299,7 @@ fn a_lost_node_is_needed_while_a_job_waits_for_its_dynamic_volume() {
     node.dynamic_volumes.insert("data".into(), serde_json::from_value(volume).unwrap());
     let id = site.cluster.add_node(node);
     let is_needed =
-        |site: &Site| site.cluster.state.awaited_volume(site.cluster.state.node(id).unwrap()).is_some();
+        |site: &Site| site.cluster.state.awaited_data(site.cluster.state.node(id).unwrap()).is_some();
     assert!(!is_needed(&site));
     site.lose("a");
     assert!(is_needed(&site));

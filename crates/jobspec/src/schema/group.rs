@@ -80,6 +80,7 @@ const EPHEMERAL_DISK: Schema = Schema {
         flag("sticky", "Sticky").null(),
         flag("migrate", "Migrate").null(),
         int("size", "SizeMB").null(),
+        flag("cache", "Cache").null().extension(),
     ],
     ..EMPTY
 };
@@ -95,6 +96,7 @@ const VOLUME: Schema = Schema {
         flag("sticky", "Sticky"),
         flag("create", "Create").null().extension(),
         flag("shared", "Shared").null().extension(),
+        flag("cache", "Cache").null().extension(),
         text("access_mode", "AccessMode"),
         text("attachment_mode", "AttachmentMode"),
         flag("per_alloc", "PerAlloc"),

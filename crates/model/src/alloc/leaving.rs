@@ -112,7 +112,7 @@ impl Allocation {
     /// Earlier releases stored no reason, so it is read from the marks that they left.
     fn leaving_before_level_5(&self) -> Option<Leaving> {
         let asked = &self.desired_transition;
-        let described = |why: &Leaving| why.description(&self.job.kind) == self.desired_description;
+        let described = |why: &Leaving| why.description(&self.job.kind) == &*self.desired_description;
         match (asked.should_migrate(), self.desired_status) {
             _ if self.reports_finished_work() => Some(Leaving::Finished),
             (false, DesiredStatus::Run) => None,

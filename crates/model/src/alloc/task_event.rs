@@ -54,6 +54,8 @@ pub struct EventFacts {
 impl TaskEvent {
     /// The detail that the event of an exit has if some of the task's output has not reached its log files.
     pub const OUTPUT_LOST: &str = "output_lost";
+    /// The detail of the event which says that a task waits for its predecessor's disk.
+    pub const AWAITS_DISK: &str = "awaits_disk";
     /// The detail with the [`crate::ErrorCode`] of an event on which the servers act.
     pub const ERROR_CODE: &str = "error_code";
     /// The detail that is `true` in the event of an exit if the kernel has killed for lack of memory.

@@ -104,6 +104,12 @@ impl TaskState {
         last.filter(|event| event.kind == EphemeralDisk)
     }
 
+    /// The event which says that the task waits for its predecessor's disk, unless it has gone on since.
+    pub fn awaited_disk(&self) -> Option<&TaskEvent> {
+        let is_pending = self.state == TaskRunState::Pending;
+        self.events.last().filter(|event| is_pending && event.details.get(TaskEvent::AWAITS_DISK).is_some())
+    }
+
     /// The event of the kernel's last kill for lack of memory, whether or not that has ended the task.
     pub fn last_oom_kill(&self) -> Option<&TaskEvent> {
         use crate::EventKind::{Driver, Terminated};

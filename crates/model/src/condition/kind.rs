@@ -145,6 +145,9 @@ kinds! {
     CannotStart = "cannot start" of [Job] Critical Lasting AfterGoodMinute,
         "A template lacks data. The task waits for it, or would at its next start.",
         "Write the missing data, or give the task the permission.";
+    AwaitsDisk = "waits for its disk" of [Job] Critical Certain AtOnce,
+        "An allocation cannot get the files of its predecessor's sticky or migrating disk.",
+        "Bring that node back, or run the command that the reason names.";
     CrashLoop = "crash loop" of [Job] Critical Certain AfterGoodMinute,
         "A task has had three restarts or replacements, and keeps crashing.",
         "Read the task's logs.";
@@ -188,7 +191,7 @@ kinds! {
         "An instance does not run, for any other cause.",
         "Read `drover job explain`.";
     DiskLost = "disk not migrated" of [Job] Critical Certain OrAcknowledged,
-        "An allocation with `ephemeral_disk.migrate` has started without its predecessor's files.",
+        "An allocation with `ephemeral_disk.migrate` has started without its predecessor's disk, on which no files were known.",
         "Restore the files, and restart the allocation.";
     OutOfMemory = "out of memory" of [Job] Critical Certain OrAcknowledged,
         "The kernel has killed a task at its limit of memory within the last hour.",

@@ -50,9 +50,8 @@ impl TaskGroup {
         for task in &self.tasks {
             driver_config::add_stores(task, &mut stores);
         }
-        let disk = &self.ephemeral_disk;
-        stores.extend((disk.sticky || disk.migrate).then_some(Store::Disk { migrates: disk.migrate }));
-        self.volume_data().chain(stores.into_iter().map(|store| Data { store, is_written: true })).collect()
+        let of_drivers = stores.into_iter().map(|store| Data { store, is_written: true });
+        self.volume_data().chain(of_drivers).chain(self.disk_data()).collect()
     }
 
     /// True if a container may mount a file of this name by itself. Only a node resolves variables, so a name with one
@@ -72,9 +71,16 @@ impl TaskGroup {
         })
     }
 
-    fn volume_data(&self) -> impl Iterator<Item = Data<'_>> {
+    pub(super) fn disk_data(&self) -> Option<Data<'_>> {
+        let disk = &self.ephemeral_disk;
+        let store = Store::Disk { migrates: disk.migrate };
+        (disk.sticky || disk.migrate).then_some(Data { store, is_written: true })
+    }
+
+    pub(super) fn volume_data(&self) -> impl Iterator<Item = Data<'_>> {
         let mut has_writer = BTreeMap::<&str, bool>::new();
-        for mount in self.tasks.iter().flat_map(|task| &task.volume_mounts) {
+        let mounting = if self.volumes.is_empty() { &[] } else { &self.tasks[..] };
+        for mount in mounting.iter().flat_map(|task| &task.volume_mounts) {
             *has_writer.entry(&mount.volume).or_default() |= !mount.read_only;
         }
         self.volumes.iter().map(move |(label, request)| Data {

@@ -105,7 +105,7 @@ impl MigrateStrategy {
 
 impl EphemeralDisk {
     pub fn default_group() -> Self {
-        EphemeralDisk { sticky: false, size_mb: 300, migrate: false }
+        EphemeralDisk { sticky: false, size_mb: 300, migrate: false, cache: false }
     }
 }
 

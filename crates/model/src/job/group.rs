@@ -101,6 +101,9 @@ pub struct EphemeralDisk {
     pub size_mb: i64,
     /// Copy the data to a replacement on another node.
     pub migrate: bool,
+    /// A replacement may start without the data.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub cache: bool,
 }
 
 /// How allocations leave a draining node.

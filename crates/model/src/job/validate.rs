@@ -55,6 +55,7 @@ impl Job {
         if self.datacenters.iter().any(String::is_empty) {
             faults.add("Job datacenter must be non-empty string");
         }
+        self.add_fault_of_misplaced_cache_key(&mut faults);
         if self.task_groups.is_empty() {
             faults.add("Missing job task groups");
         }
@@ -273,6 +274,7 @@ impl TaskGroup {
             Some(policy) => policy.collect(faults),
             None => {}
         }
+        self.add_faults_of_caches(faults);
         if self.ephemeral_disk.size_mb < 10 {
             faults.add(format!("minimum DiskMB value is 10; got {}", self.ephemeral_disk.size_mb));
         }

@@ -10,6 +10,8 @@ wire! {
         "AccessMode" access_mode: String,
         /// `file-system` or `block-device`.
         "AttachmentMode" attachment_mode: String,
+        /// If true, this host volume is only a cache, so a replacement may start on an empty one. Nomad does not have this.
+        "Cache" cache: bool = empty,
         /// If true, the job has a host volume of its own, which is made on the node where the group first runs. The servers
         /// put the namespace and the job before its source. Nomad does not have this.
         "Create" create: bool = empty,
@@ -21,8 +23,8 @@ wire! {
         "PerAlloc" per_alloc: bool,
         /// If true, no task can write to the volume.
         "ReadOnly" read_only: bool,
-        /// If true, this host volume has the same files on every node, as a network file system does. A protected group
-        /// may then move. Nomad does not have this.
+        /// If true, this host volume has the same files on every node, as a network file system does. A group may then
+        /// move without looking at them. Nomad does not have this.
         "Shared" shared: bool = empty,
         /// The name of the host volume on the node, or the id of the CSI volume.
         "Source" source: String,

@@ -94,10 +94,11 @@ impl TaskGroup {
                 volume.source
             ));
         }
-        if has_canaries && (self.ephemeral_disk.sticky || self.ephemeral_disk.migrate) {
+        if has_canaries && self.kept_directories(0).any(|directory| directory == super::Directory::Disk) {
             warnings.add(
-                "A canary runs beside the allocation that it will replace, so it begins with an empty disk despite \
-                 sticky or migrate. To keep the data through an update, remove canary from the update block.",
+                "A canary runs beside the allocation that it will replace, so it cannot get the disk despite sticky or \
+                 migrate, and waits if that has files. Remove canary from the update block, or set cache = true in \
+                 ephemeral_disk.",
             );
         }
         if self.networks.iter().any(|network| network.mbits > 0) {

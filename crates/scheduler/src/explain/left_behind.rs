@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::job::{Data, Store};
 use model::{Allocation, Job, Node, TaskGroup};
 use sorting::Inserted;
-use state::State;
+use state::{Member, State};
 
 use crate::feasible::NodeFilter;
 use crate::reconcile::in_place_update::needs_replacing;
@@ -57,9 +57,7 @@ fn warning(
     alloc: &Allocation,
 ) -> Option<String> {
     let index = alloc.index().filter(|_| group.count > 0)?;
-    let is_bound =
-        state.volume_claims(job, Some(&alloc.name)).iter().any(|(_, claim)| state.claim_binds(claim))
-            || group.own_volumes(index).any(|name| state.own_volume_claim(&name).is_some());
+    let is_bound = state.homes(job).bindings(Member::after(alloc, group)).next().is_some();
     let fits = |node: &Node| {
         node.ready()
             && filter.node(node)
@@ -89,8 +87,8 @@ fn may_move_away(data: &Data<'_>) -> bool {
 
 fn names(alloc: &Allocation, counts: impl Fn(&Data<'_>) -> bool) -> Vec<String> {
     let group = alloc.group().filter(|_| !alloc.job.kind.runs_on_every_node());
-    let local =
-        group.into_iter().flat_map(TaskGroup::data).filter(|data| data.stays_behind() && counts(data));
+    let kept = |group| TaskGroup::data(group).into_iter().filter(move |data| !group.is_cache(data.store));
+    let local = group.into_iter().flat_map(kept).filter(|data| data.stays_behind() && counts(data));
     let names: BTreeSet<_> = local.map(|data| data.to_string()).inserted();
     names.into_iter().collect()
 }

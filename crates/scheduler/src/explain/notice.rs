@@ -86,6 +86,10 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     all.extend(
         allocs().filter(|alloc| !alloc.terminal()).filter_map(|alloc| defect(state, alloc)).take(DEFECTS_MAX),
     );
+    let disk_waits = allocs()
+        .filter(|alloc| !alloc.terminal())
+        .filter_map(|alloc| super::homes::disk_wait(state, job, alloc));
+    all.extend(disk_waits.take(DEFECTS_MAX).map(of("disk", Outlook::Attention)));
     let lost_disks = allocs().filter(|alloc| !alloc.terminal()).filter_map(lost_disk);
     all.extend(lost_disks.take(DEFECTS_MAX).map(of("disk", Outlook::Note)));
     let running = allocs().filter(|alloc| super::current::runs(alloc));

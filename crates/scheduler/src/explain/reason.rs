@@ -4,10 +4,11 @@ use model::condition::ConditionKind;
 use model::{DesiredStatus, Job, TaskGroup};
 use state::State;
 
-use super::volumes::{pinned_wait, stranded_volumes};
+use super::volumes::stranded_volumes;
 use super::wording::counted;
 use super::{
-    deployment_wait, failed_evaluation, failed_placement, failures, missing_drivers, stalls, volume_waits,
+    data_wait, deployment_wait, failed_evaluation, failed_placement, failures, missing_drivers, stalls,
+    volume_waits,
 };
 use crate::feasible::MISSING_DRIVERS;
 
@@ -77,12 +78,13 @@ pub(super) fn first_causes(state: &State, job: &Job) -> Vec<String> {
             other.map_or_else(|| "a job".to_owned(), |other| format!("job {}, which is", other.job_id));
         format!("{} was evicted from {} for {other} of higher priority.", alloc.name, alloc.node_name)
     });
-    let volumes = job.task_groups.iter().find(|group| is_short(&group.name) && !group.volumes.is_empty());
+    let short = || job.task_groups.iter().filter(|group| is_short(&group.name));
+    let volumes = short().find(|group| !group.volumes.is_empty());
     let stranded = volumes.and_then(|group| stranded_volumes(state, job, group));
     eviction
         .into_iter()
         .chain(stranded)
-        .chain(volumes.and_then(|group| pinned_wait(state, job, group)))
+        .chain(short().find_map(|group| data_wait(state, job, group)))
         .collect()
 }
 

@@ -43,9 +43,11 @@ pub enum Gap {
 
 impl Gap {
     fn of_kind(kind: ConditionKind) -> Gap {
-        use ConditionKind::{CrashLoop, Degraded, Failed, Restarting, Unplaced, WaitsForVolume};
+        use ConditionKind::{AwaitsDisk, CrashLoop, Degraded, Failed, Restarting, Unplaced, WaitsForVolume};
         match kind {
-            CrashLoop | Degraded | Failed | Restarting | Unplaced | WaitsForVolume => Gap::Unplanned,
+            AwaitsDisk | CrashLoop | Degraded | Failed | Restarting | Unplaced | WaitsForVolume => {
+                Gap::Unplanned
+            }
             _ => Gap::None,
         }
     }
@@ -115,6 +117,10 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
     let missing = live().find_map(missing_data);
     signs.extend(
         missing.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::CannotStart, reason) }),
+    );
+    let disk_wait = live().find_map(|alloc| super::homes::disk_wait(state, job, alloc));
+    signs.extend(
+        disk_wait.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::AwaitsDisk, reason) }),
     );
     add_gaps(state, job, &allocs, now_ns, &mut signs);
     if job.mesh_services().next().is_some() {

@@ -143,8 +143,7 @@ pub fn kept_idle_members(state: &State, new: &Job) -> Vec<String> {
     };
     let lowered = new.task_groups.iter().filter(|group| {
         job.group(&group.name).is_some_and(|before| group.count < before.count)
-            && (group.volumes.values().any(|volume| volume.per_alloc)
-                || !state.pinning_volumes(job, group, 0).is_empty())
+            && (group.volumes.values().any(|volume| volume.per_alloc) || state.homes(job).go_by_index(group))
     });
     let places = std::cell::LazyCell::new(|| Places::of(state, job));
     let warnings = lowered.filter_map(|group| {

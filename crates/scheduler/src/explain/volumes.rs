@@ -1,15 +1,13 @@
 //! Says which volumes groups and allocations are waiting for.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::job::{VolumeKind, VolumeRequest};
-use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
-use state::{Gate, State};
+use model::{Allocation, Job, Node, TaskGroup};
+use state::State;
 
 use super::wording::quoted;
 use super::{GroupExplanation, node_state};
-use crate::feasible::NodeFilter;
 use crate::feasible::volume::{MISSING_HOST_VOLUMES, reason_against};
 
 /// Number of waits to explain for one job.
@@ -67,31 +65,6 @@ pub(super) fn stranded_volumes(state: &State, job: &Job, group: &TaskGroup) -> O
         .or_else(|| missing_directories(state, job, group))
 }
 
-/// For a volume that the job brings: names the node that it waits for, and how to go on without that.
-fn own_volume_wait(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
-    let indexes =
-        if group.volumes.values().any(|volume| volume.create && volume.per_alloc) { group.count } else { 1 };
-    (0..indexes.unsigned_abs()).flat_map(|index| group.own_volumes(index)).find_map(|name| {
-        let Some((node, claim)) = state.own_volume_claim(&name) else {
-            let late = &state.node_with_unknown_volumes(job)?.name;
-            return Some(format!(
-                "{late} has not reported since the restore, and may have the job's host volume {name:?}. Start that \
-                 node, or purge it if it is gone for good."
-            ));
-        };
-        let why = match () {
-            () if !node.ready() => format!("is {}", node_state(node)),
-            () if !NodeFilter::new(state, job, group).node(node) => "does not fit the group".to_owned(),
-            () => return None,
-        };
-        Some(format!(
-            "The job's host volume {name:?} is on {}, which {why}. {} lets the group start elsewhere without that data.",
-            node.name,
-            claim.release_command(node.id)
-        ))
-    })
-}
-
 fn missing_directories(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
     let is_wanted = |name: &str| {
         let stem = name.rsplit_once('[').map(|(stem, _)| stem);
@@ -107,45 +80,4 @@ fn missing_directories(state: &State, job: &Job, group: &TaskGroup) -> Option<St
     });
     let sentences: Vec<_> = sentences.take(WAITS_MAX).collect();
     (!sentences.is_empty()).then(|| sentences.join(" "))
-}
-
-/// For a group that cannot be placed: names an allocation that has to stay with its volume, and how to release it.
-pub fn pinned_wait(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
-    if let Some(wait) = own_volume_wait(state, job, group) {
-        return Some(wait);
-    }
-    let mut claims = state.volume_claims(job, None);
-    claims.retain(|(_, claim)| {
-        claim.group() == group.name && claim.index() < group.count.unsigned_abs() && state.claim_pins(claim)
-    });
-    claims.first()?;
-    let mut is_current = BTreeMap::new();
-    for alloc in state
-        .allocs_of_job(&job.key())
-        .filter(|alloc| !alloc.terminal() && alloc.client_status != ClientStatus::Unknown)
-    {
-        *is_current.entry(&alloc.name).or_insert(false) |= alloc.is_of(job);
-    }
-    claims.retain(|(_, claim)| is_current.get(&claim.alloc_name) != Some(&true));
-    // A name without an allocation comes before one that waits for its update.
-    let (node, claim) = claims
-        .into_iter()
-        .min_by_key(|(_, claim)| (is_current.contains_key(&claim.alloc_name), claim.index()))?;
-    let awaits_canary = state.gate(job, group, state.open_deployment(job)) == Gate::Canaries;
-    if awaits_canary
-        && is_current.contains_key(&claim.alloc_name)
-        && group.pinning_volumes().any(|volume| !volume.allows_many_writers())
-    {
-        return Some(format!(
-            "{} is protected, and a canary would be a second writer of its host volume {:?}. Remove canary from the update block.",
-            claim.alloc_name, claim.volume
-        ));
-    }
-    Some(format!(
-        "{} is protected, so it runs only on {}, where it has written host volume {:?}. {} lets it move without that data.",
-        claim.alloc_name,
-        node.name,
-        claim.volume,
-        claim.release_command(node.id)
-    ))
 }

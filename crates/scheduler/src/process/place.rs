@@ -182,7 +182,7 @@ impl<'a> PlanBuilder<'a> {
         changes: &mut GroupChanges,
         mut wanted: PlacementRequest,
     ) -> Result<(), Refused> {
-        let hints = PlacementHints {
+        let mut hints = PlacementHints {
             avoid: std::mem::take(&mut wanted.avoid),
             prefer: wanted.prefer,
             only: wanted.only,
@@ -190,6 +190,10 @@ impl<'a> PlanBuilder<'a> {
             previous: wanted.previous,
             canary: wanted.canary,
         };
+        // After a stop of its job or a lower count, the member's place is empty, and its disk is still there.
+        if let Some(giver) = stack.homes().giver_of_disk(hints.member(group)) {
+            (hints.previous, hints.prefer) = (giver.id, Some(giver.node_id));
+        }
         let selected = match &mut self.quota {
             Some(quota) => quota.select(stack, group, &hints),
             None => stack.select(group, &hints),
@@ -208,11 +212,12 @@ impl<'a> PlanBuilder<'a> {
             index: wanted.index,
             given: choice.given,
             deployment_id: if watched { self.deployment_id } else { DeploymentId::NIL },
-            previous: wanted.previous,
+            previous: hints.previous,
             canary: wanted.canary && !self.deployment_id.is_nil(),
             rescheduled: wanted.rescheduled,
             older_version,
             preempted: choice.preempted,
+            inheritance: stack.homes().inheritance(hints.member(group)),
         });
         self.drawn += 1;
         Ok(())

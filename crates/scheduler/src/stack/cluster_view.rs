@@ -11,7 +11,7 @@ use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use model::{AllocMetric, AllocatedResources, Allocation, Job, Node, TaskGroup};
 use sorting::Inserted;
-use state::State;
+use state::{Homes, State};
 
 use super::candidates::NodeClass;
 use super::settings::Settings;
@@ -20,6 +20,7 @@ use crate::feasible::in_reach;
 pub(super) struct ClusterView<'a> {
     state: &'a State,
     job: &'a Job,
+    homes: Homes<'a>,
     seed: Seed,
     settings: Settings,
     classes: Vec<NodeClass<'a>>,
@@ -70,6 +71,7 @@ impl<'a> ClusterView<'a> {
         ClusterView {
             state,
             job,
+            homes: state.homes(job),
             seed,
             settings,
             classes,
@@ -90,6 +92,10 @@ impl<'a> ClusterView<'a> {
 
     pub(super) fn job(&self) -> &'a Job {
         self.job
+    }
+
+    pub(super) fn homes(&self) -> &Homes<'a> {
+        &self.homes
     }
 
     pub(super) fn seed(&self) -> Seed {
@@ -153,10 +159,9 @@ impl<'a> ClusterView<'a> {
         }
     }
 
-    /// The node of a volume that the job brings. `None` if it has none yet.
-    pub(super) fn home_of(&self, volume: &str) -> Option<&'a Node> {
-        let claimed = self.state.own_volume_claim(volume).map(|(node, _)| node);
-        claimed.or_else(|| Some(&**self.state.node(*self.brought.get(volume)?)?))
+    /// The node on which this evaluation has placed the first user of a volume that the job brings.
+    pub(super) fn brought_to(&self, volume: &str) -> Option<&'a Node> {
+        Some(&**self.state.node(*self.brought.get(volume)?)?)
     }
 
     pub(super) fn volumes_in_use(&self, node: NodeId) -> impl Iterator<Item = (String, &VolumeRequest)> {

@@ -45,9 +45,10 @@ pub(super) fn reason_against(
         if !counted.insert(plugin) {
             return None;
         }
-        let new = cluster.new_claims_at(node.id).cloned().chain(group.csi_claims(index));
+        let new = cluster.new_claims_at(node.id).map(|claim| claim.key(namespace));
+        let new = new.chain(group.csi_claims(index).map(|claim| claim.key(namespace)));
         state
-            .exceeds_volume_limit(node, plugin, new.map(|claim| claim.key(namespace)), cluster.removed())
+            .exceeds_volume_limit(node, plugin, new, cluster.removed())
             .then(|| format!("CSI plugin {plugin} has the maximum number of volumes on client {}", node.id))
     })
 }

@@ -185,6 +185,14 @@ impl<'a> GroupPlacement<'a> {
     ) -> Result<Choice, Refused> {
         let (mut fitting, mut full, mut filtered) = (Vec::new(), Vec::new(), Vec::new());
         let wanted = self.volumes.as_ref().map(|rules| rules.wanted(cluster, hints));
+        if let Some(home) = wanted.as_ref().and_then(Wanted::home).and_then(|id| cluster.state().node(id))
+            && let Some(at) = self.nodes.find(cluster, home.id)
+            && self.reason_against(cluster, at, home, wanted.as_ref()).is_none()
+            && let Some(given) = self.nodes.try_fit(cluster, at)
+        {
+            self.metrics.record_placement(|| None);
+            return Ok(self.commit(cluster, at, given, &[]));
+        }
         for (at, candidate) in self.nodes.candidates().iter().enumerate() {
             let Some(node) = cluster.state().node(candidate.id) else { continue };
             if let Some(reason) = self.reason_against(cluster, at, node, wanted.as_ref()) {
@@ -198,6 +206,7 @@ impl<'a> GroupPlacement<'a> {
                     let rank = (
                         hints.prefer == Some(node.id),
                         !hints.avoid.contains(&node.id),
+                        wanted.as_ref().is_some_and(|wanted| wanted.has_own_volume_on(node)),
                         need,
                         score.norm_score,
                     );

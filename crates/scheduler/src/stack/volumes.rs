@@ -1,13 +1,12 @@
-//! Volume rules that differ between the allocations of a task group: `per_alloc`, claims, single-writer and CSI.
+//! Volume rules that differ between the allocations of a task group: `per_alloc`, their data, single-writer and CSI.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::alloc::alloc_name;
-use model::injected_faults::{self, Bug};
-use model::job::VolumeRequest;
+use model::job::{Directory, VolumeRequest};
 use model::{Allocation, DesiredStatus, Node, NodeId, TaskGroup};
 use sorting::Inserted;
+use state::{Binding, Doubt, Home, Member, Tie};
 
 use super::PlacementHints;
 use super::cluster_view::ClusterView;
@@ -28,12 +27,13 @@ pub(super) struct Wanted<'a> {
     group: &'a TaskGroup,
     index: u64,
     volumes: Vec<(String, &'a VolumeRequest)>,
-    /// The node of each claim that binds it, with the reason against all others.
-    bound: Vec<(NodeId, String)>,
-    /// Empty for an allocation that a claim binds.
+    bindings: Vec<Binding<'a>>,
+    /// The node of each of the job's own volumes that has no claim yet, with the volume's name.
+    unclaimed: Vec<(&'a Node, String)>,
+    /// Empty for an allocation that its data binds.
     kept_nodes: KeptNodes,
-    /// It would bring a new volume, and the servers cannot tell yet whether a node has that.
-    awaits_nodes: bool,
+    /// A reason against every node.
+    obstacle: Option<&'static str>,
     /// For a protected canary: the volumes that it may not write beside the allocation that it is to replace.
     unshared: BTreeSet<String>,
 }
@@ -43,68 +43,84 @@ impl<'a> VolumeRules<'a> {
     pub(super) fn of(cluster: &ClusterView<'a>, group: &'a TaskGroup) -> Option<Self> {
         let dynamic =
             |name: &str| cluster.classes().iter().any(|class| class.node.dynamic_volumes.contains_key(name));
-        let needed = group
-            .host_volumes(0)
-            .any(|(name, request)| request.sticky || request.create || request.per_alloc || dynamic(&name))
+        let needed = group.host_volumes(0).any(|(name, request)| request.per_alloc || dynamic(&name))
             || group.csi_claims(0).next().is_some()
-            || !cluster.state().pinning_volumes(cluster.job(), group, 0).is_empty();
+            || cluster.homes().may_bind(group);
         needed.then(|| VolumeRules { group, kept_nodes: kept_nodes(cluster, group) })
     }
 
-    pub(super) fn wanted(&self, cluster: &ClusterView<'_>, hints: &PlacementHints) -> Wanted<'a> {
-        let (state, job, group, index) = (cluster.state(), cluster.job(), self.group, hints.index);
-        let volumes: Vec<_> = group.host_volumes(index).collect();
-        let pinning = state.pinning_volumes(job, group, index);
-        let claimant = match state.alloc(hints.previous) {
-            _ if pinning.is_empty() => index,
-            // A group may have more canaries than allocations.
-            _ if hints.canary => index % group.count.unsigned_abs().max(1),
-            previous => previous.and_then(|previous| previous.index()).unwrap_or(index),
-        };
-        let claims = state.volume_claims(job, Some(&alloc_name(&job.id, &group.name, claimant)));
-        let bound = claims.into_iter().filter_map(|(node, claim)| {
-            let (name, request) = volumes.iter().find(|(name, _)| *name == claim.volume)?;
-            let is_overruled = node.drain.as_ref().is_some_and(|drain| drain.unprotects(&job.key()))
-                || injected_faults::is_active(Bug::ProtectedLeavesItsVolume);
-            let kind = match () {
-                () if node.keeps_sticky(name, request) => "sticky",
-                () if pinning.contains(name) && !is_overruled => "the protected group's",
-                () => return None,
-            };
-            Some((node.id, format!("{kind} host volume {name} is on node {}", node.name)))
-        });
-        let (mut bound, mut awaits_nodes) = (Vec::from_iter(bound), false);
-        for name in group.own_volumes(index) {
-            match cluster.home_of(&name) {
-                Some(node) => {
-                    bound.push((node.id, format!("the job's host volume {name} is on node {}", node.name)))
+    pub(super) fn wanted(&self, cluster: &ClusterView<'a>, hints: &PlacementHints) -> Wanted<'a> {
+        let (group, index, member) = (self.group, hints.index, hints.member(self.group));
+        let (mut bindings, mut unclaimed, mut obstacle) = (Vec::new(), Vec::new(), None);
+        for (directory, home) in cluster.homes().of(member) {
+            let holder = match home {
+                Home::At(_) if hints.canary && directory == Directory::Disk => {
+                    obstacle = Some("a canary would begin with an empty disk");
+                    None
                 }
-                None => awaits_nodes |= !state.may_make_own_volumes(job),
-            }
+                Home::At(binding) => {
+                    bindings.push(binding);
+                    None
+                }
+                Home::Unknown(Doubt::Unclaimed(node)) => Some(node),
+                Home::Unknown(_) => {
+                    obstacle = Some("no volume is made until all nodes have reported after the restore");
+                    None
+                }
+                Home::Nowhere => cluster.brought_to(directory.name()),
+            };
+            unclaimed.extend(holder.map(|node| (node, directory.name().to_owned())));
         }
+        let volumes: Vec<_> = group.host_volumes(index).collect();
+        let protected = cluster.homes().protected_volumes(member);
         let unshared = volumes.iter().filter(|(name, request)| {
-            hints.canary && pinning.contains(name) && !request.allows_many_writers()
+            hints.canary && protected.contains(name) && !request.allows_many_writers()
         });
         let unshared = unshared.map(|(name, _)| name.clone()).inserted();
-        let kept_nodes = if bound.is_empty() { Arc::clone(&self.kept_nodes) } else { Arc::default() };
-        Wanted { group, index, volumes, bound, kept_nodes, awaits_nodes, unshared }
+        let is_free = bindings.is_empty() && unclaimed.is_empty();
+        let kept_nodes = if is_free { Arc::clone(&self.kept_nodes) } else { Arc::default() };
+        Wanted { group, index, volumes, bindings, unclaimed, kept_nodes, obstacle, unshared }
     }
 }
 
 fn kept_nodes(cluster: &ClusterView<'_>, group: &TaskGroup) -> KeptNodes {
-    let is_distinct = distinct::hosts(cluster.job(), group).is_some();
-    let requests =
-        group.volumes.values().filter(|request| is_distinct && request.create && request.per_alloc);
-    let names =
-        requests.flat_map(|request| (0..group.count.unsigned_abs()).map(|index| request.source_of(index)));
-    Arc::new(names.filter_map(|name| Some((cluster.home_of(&name)?.id, name))).inserted())
+    let has_one_each = group.volumes.values().any(|request| request.create && request.per_alloc);
+    let is_distinct = has_one_each && distinct::hosts(cluster.job(), group).is_some();
+    let indexes = 0..if is_distinct { group.count.unsigned_abs() } else { 0 };
+    let bindings = indexes.flat_map(|index| cluster.homes().bindings(Member::at(group, index)));
+    let own = bindings.filter(|binding| binding.tie == Tie::Own && binding.claim.volume.ends_with(']'));
+    Arc::new(own.map(|binding| (binding.node_id, binding.claim.volume)).inserted())
+}
+
+fn reason_of(binding: &Binding<'_>) -> String {
+    let kind = match binding.tie {
+        Tie::Own => "the job's",
+        Tie::Sticky => "sticky",
+        Tie::Protected => "the protected group's",
+        Tie::Files => {
+            return format!("the files of its {} are on node {}", binding.directory, binding.node_name);
+        }
+    };
+    format!("{kind} host volume {} is on node {}", binding.claim.volume, binding.node_name)
 }
 
 impl Wanted<'_> {
+    /// The node of its files. Another node's directory may have files too, but those can be older ones.
+    pub(super) fn home(&self) -> Option<NodeId> {
+        let mut staying =
+            self.bindings.iter().filter(|binding| binding.tie == Tie::Files && !binding.travels);
+        staying.next().map(|binding| binding.node_id)
+    }
+
+    /// True if the node already has one of the job's own volumes. That is a choice only for a cache.
+    pub(super) fn has_own_volume_on(&self, node: &Node) -> bool {
+        self.volumes.iter().any(|(name, request)| request.create && node.dynamic_volumes.contains_key(name))
+    }
+
     /// Why the allocation cannot mount its volumes on a node.
     pub(super) fn reason_against(&self, cluster: &ClusterView<'_>, node: &Node) -> Option<String> {
-        if self.awaits_nodes {
-            return Some("no volume is made until all nodes have reported after the restore".to_owned());
+        if let Some(obstacle) = self.obstacle {
+            return Some(obstacle.to_owned());
         }
         if !self
             .volumes
@@ -113,8 +129,11 @@ impl Wanted<'_> {
         {
             return Some(MISSING_HOST_VOLUMES.to_owned());
         }
-        if let Some((_, reason)) = self.bound.iter().find(|(id, _)| *id != node.id) {
-            return Some(reason.clone());
+        if let Some(binding) = self.bindings.iter().find(|binding| !binding.allows(node)) {
+            return Some(reason_of(binding));
+        }
+        if let Some((holder, name)) = self.unclaimed.iter().find(|(holder, _)| holder.id != node.id) {
+            return Some(format!("the job's host volume {name} is on node {}", holder.name));
         }
         if let Some(name) = self.kept_nodes.get(&node.id) {
             return Some(format!("distinct_hosts keeps the node for the member with host volume {name}"));

@@ -72,6 +72,9 @@ impl Tx<'_> {
         if update.network_address.is_some() && self.has_rule(Rule::NetworkAddressesAreStored) {
             alloc.network_address = update.network_address.map(Box::new);
         }
+        if update.found_files.is_some() && self.has_rule(Rule::FilesBindMembers) {
+            alloc.change_files(|files| files.found.clone_from(&update.found_files));
+        }
         if alloc.reports_finished_work() {
             self.note_leaving(&mut alloc, Leaving::Finished);
         }

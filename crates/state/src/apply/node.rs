@@ -232,6 +232,9 @@ impl State {
         if !self.has_rule(Rule::NodesHaveOneHolder) {
             fresh.holder = None;
         }
+        if !self.has_rule(Rule::FilesBindMembers) {
+            fresh.filled_volumes.clear();
+        }
         if !self.has_rule(Rule::VolumesAreStored) {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
         }

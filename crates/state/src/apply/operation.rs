@@ -116,6 +116,14 @@ impl Tx<'_> {
             Operation::DeleteVolumeClaim { node_id, id, seed } => {
                 self.delete_volume_claim(*node_id, id, *seed)
             }
+            Operation::GiveUpFiles { files } => {
+                self.give_up_files(files);
+                Ok(DONE)
+            }
+            Operation::EndDoubt { job } => {
+                self.end_doubt(job.as_ref());
+                Ok(DONE)
+            }
             Operation::EndWaitForNodes { .. } => Ok(self.end_wait_for_nodes()),
             Operation::CompareAttachments { plugin_id, attached, .. } => {
                 Ok(self.compare_attachments(plugin_id, attached))

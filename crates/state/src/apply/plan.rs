@@ -42,6 +42,7 @@ impl Tx<'_> {
             || self.exceeds_quota(plan)
             || self.has_rule(Rule::OvertakenPlansAreStale) && self.is_overtaken(plan, moves)
             || self.is_overtaken_by_stop(plan)
+            || self.is_overtaken_by_files(plan)
         {
             result.stale = true;
             return Outcome::Plan(result);
@@ -184,7 +185,7 @@ impl Tx<'_> {
             self.note_leaving(&mut alloc, why);
         }
         alloc.desired_status = DesiredStatus::Stop;
-        alloc.desired_description.clone_from(&stop.description);
+        alloc.desired_description = stop.description.as_str().into();
         alloc.modify_time_ns = self.now_ns;
         if let Some(status) = stop.client_status {
             self.note_status(&mut alloc, status);
@@ -258,7 +259,8 @@ impl Tx<'_> {
         let mut alloc = (**alloc).clone();
         self.note_leaving(&mut alloc, Leaving::Preempted);
         alloc.desired_status = DesiredStatus::Evict;
-        alloc.desired_description = format!("{} {by}", Leaving::Preempted.description(&alloc.job.kind));
+        alloc.desired_description =
+            format!("{} {by}", Leaving::Preempted.description(&alloc.job.kind)).into();
         alloc.preempted_by = by;
         alloc.modify_time_ns = self.now_ns;
         self.put_alloc(alloc, true);
@@ -305,6 +307,7 @@ impl Tx<'_> {
             ..Allocation::default()
         };
         self.withhold(&mut alloc, forerunners);
+        self.inherit_files(&mut alloc, placement);
         for preempted in &placement.preempted {
             self.preempt(*preempted, alloc.id);
         }

@@ -118,6 +118,10 @@ impl Tx<'_> {
             .filter_map(|id| self.state.alloc(id))
             .filter(|alloc| alloc.is_withheld() && alloc.awaits.iter().all(ended) && !may_have_begun(alloc));
         for alloc in free.cloned().collect::<Vec<_>>() {
+            if self.has_missed_files(&alloc) {
+                self.place_again(&alloc);
+                continue;
+            }
             let (awaits, client_description) = Default::default();
             self.put_alloc(
                 Allocation { awaits, client_description, modify_time_ns: self.now_ns, ..(*alloc).clone() },

@@ -166,7 +166,7 @@ impl Tx<'_> {
         }
     }
 
-    fn change_takeover(&mut self, change: impl FnOnce(&mut Takeover)) {
+    pub(super) fn change_takeover(&mut self, change: impl FnOnce(&mut Takeover)) {
         if let Some(takeover) = &mut self.state.cluster.takeover {
             change(Arc::make_mut(takeover));
             self.dirty.push(RowKey::takeover());

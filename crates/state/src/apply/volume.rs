@@ -26,8 +26,11 @@ impl Tx<'_> {
         for placement in placements {
             let Some(job) = self.state.job_of_placement(plan, placement) else { continue };
             let Some(group) = job.group(&placement.task_group) else { continue };
+            let follows = |name: &String| {
+                self.inheritance_of(placement).is_some_and(|own| own.own_caches.contains(name))
+            };
             let is_elsewhere = |name: String| match self.state.own_volume_claim(&name) {
-                Some((home, _)) => home.id != node.id,
+                Some((home, _)) => home.id != node.id && !follows(&name),
                 None => !self.state.may_make_own_volumes(job),
             };
             if group.own_volumes(placement.index).any(is_elsewhere) {
@@ -43,6 +46,17 @@ impl Tx<'_> {
     pub(super) fn claim_own_volumes(&mut self, alloc: &Allocation, names: impl Iterator<Item = String>) {
         let new = Vec::from_iter(names.filter(|name| self.state.own_volume_claim(name).is_none()));
         self.put_own_claims(alloc, &new, self.now_ns);
+    }
+
+    /// Lets a job's own volume that is only a cache be made anew on this node.
+    pub(super) fn drop_own_claim_elsewhere(&mut self, node_id: NodeId, volume: &str) {
+        while let Some((former, _)) =
+            self.state.own_volume_claim(volume).filter(|(node, _)| node.id != node_id)
+        {
+            let mut former = former.clone();
+            former.volume_claims.retain(|claim| claim.volume != volume);
+            self.put_node(former);
+        }
     }
 
     /// An allocation that is younger than a restored backup shows where its job's data has been since. An operator may

@@ -18,6 +18,7 @@ impl Command {
             Command::Restore { step: RestoreStep::Commit { kept, .. } } if !kept.is_nothing() => {
                 FeatureLevel::RELEASE_0_7
             }
+            Command::RegisterJob { job, .. } if job.has_cache_key() => FeatureLevel::RELEASE_0_7,
             Command::Operate { operation } => operation.needs_level(),
             Command::OperateJob {
                 operation:
@@ -51,6 +52,7 @@ impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
             Operation::PutNamespace { namespace } if namespace.preempt_others => FeatureLevel::RELEASE_0_7,
+            Operation::GiveUpFiles { .. } | Operation::EndDoubt { .. } => FeatureLevel::RELEASE_0_7,
             Operation::ChangeMembership { change } => change.needs_level(),
             Operation::AdvanceDrains { .. }
             | Operation::AdvanceMoves { .. }

@@ -163,6 +163,10 @@ pub enum Operation {
     HoldAlloc { id: AllocId, is_held: bool, eval_id: EvalId },
     /// Lets the paced stops of this version of a job go on without some of its members.
     ExcuseMembers { job: JobKey, job_modify_index: u64, excused: Excused },
+    /// Lets members go on without the files that these allocations have written or wait for.
+    GiveUpFiles { files: Vec<(AllocId, model::job::Directory)> },
+    /// Lets a job get new volumes of its own after a restore. Without a job, it notes that no more nodes will report.
+    EndDoubt { job: Option<JobKey> },
 }
 
 impl Operation {

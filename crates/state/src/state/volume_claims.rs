@@ -1,5 +1,5 @@
 //! Reads the claims that bind an allocation's name to a host volume of one node. A sticky volume has them, and so has one
-//! that a protected group writes or that a job has brought. See `docs/internals/data.md`.
+//! that a protected group writes or that a job has brought. `apply` keeps them by these rules, and all else asks `homes.rs`.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +17,13 @@ use crate::table::nodes::ClaimKey;
 
 impl State {
     /// The claims that hold, each with its node. It reads every node.
-    pub fn sticky_claims(&self) -> impl Iterator<Item = (&Node, &VolumeClaim)> {
+    pub(crate) fn stored_claims(&self) -> impl Iterator<Item = (&Node, &VolumeClaim)> {
         let all = self.nodes().flat_map(|node| node.volume_claims.iter().map(move |claim| (&**node, claim)));
         all.filter(|(_, claim)| self.claim_holds(claim))
     }
 
     /// True until the job that made a claim is purged or collected, and beyond that for its own volume.
-    pub fn claim_holds(&self, claim: &VolumeClaim) -> bool {
+    pub(crate) fn claim_holds(&self, claim: &VolumeClaim) -> bool {
         claim.is_for_own_volume() || self.job_of_claim(claim).is_some()
     }
 
@@ -42,7 +42,7 @@ impl State {
     }
 
     /// A node that may have volumes of the job which the restored backup lacks.
-    pub fn node_with_unknown_volumes(&self, job: &Job) -> Option<&Node> {
+    pub(crate) fn node_with_unknown_volumes(&self, job: &Job) -> Option<&Node> {
         self.takeover()?;
         let is_in_pool =
             |node: &Node| [node.node_pool.as_str(), ALL_NODE_POOL].contains(&job.node_pool.as_str());
@@ -50,7 +50,7 @@ impl State {
     }
 
     /// False while a new volume of the job could take the place of one that the servers have forgotten.
-    pub fn may_make_own_volumes(&self, job: &Job) -> bool {
+    pub(crate) fn may_make_own_volumes(&self, job: &Job) -> bool {
         !self.awaits_nodes() && self.node_with_unknown_volumes(job).is_none()
     }
 
@@ -60,7 +60,7 @@ impl State {
     }
 
     /// The claims of a job, or of one of its allocation names, each with its node.
-    pub fn volume_claims(&self, job: &Job, alloc_name: Option<&str>) -> Vec<(&Node, &VolumeClaim)> {
+    pub(crate) fn volume_claims(&self, job: &Job, alloc_name: Option<&str>) -> Vec<(&Node, &VolumeClaim)> {
         if self.nodes.claims.is_empty() {
             return Vec::new();
         }
@@ -74,7 +74,7 @@ impl State {
 
     /// The host volumes that pin the allocation with this index in a group of some version of a job. The current version
     /// counts too, so that an older allocation does not leave the data while it waits for the update that protects it.
-    pub fn pinning_volumes(&self, job: &Job, group: &TaskGroup, index: u64) -> BTreeSet<String> {
+    pub(crate) fn pinning_volumes(&self, job: &Job, group: &TaskGroup, index: u64) -> BTreeSet<String> {
         if group.volumes.is_empty() || !self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) {
             return BTreeSet::new();
         }
@@ -85,7 +85,7 @@ impl State {
     }
 
     /// The claim that keeps an allocation's replacement on its node, because the group is protected or brings a volume.
-    pub fn pin_of(&self, alloc: &Allocation) -> Option<&VolumeClaim> {
+    pub(crate) fn pin_of(&self, alloc: &Allocation) -> Option<&VolumeClaim> {
         let mut own =
             alloc.group()?.own_volumes(alloc.index()?).filter_map(|name| self.own_volume_claim(&name));
         if let Some((_, claim)) = own.find(|(node, _)| node.id == alloc.node_id) {
@@ -99,14 +99,14 @@ impl State {
     }
 
     /// True if the current version of the claim's job is protected and writes the volume.
-    pub fn claim_pins(&self, claim: &VolumeClaim) -> bool {
+    pub(crate) fn claim_pins(&self, claim: &VolumeClaim) -> bool {
         let mut requests = self.group_of_claim(claim).into_iter().flat_map(TaskGroup::pinning_volumes);
         self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes)
             && requests.any(|request| request.source_of(claim.index()) == claim.volume)
     }
 
     /// True if the current version of the claim's job would return to the volume.
-    pub fn claim_binds(&self, claim: &VolumeClaim) -> bool {
+    pub(crate) fn claim_binds(&self, claim: &VolumeClaim) -> bool {
         let mut volumes =
             self.group_of_claim(claim).into_iter().flat_map(|group| group.host_volumes(claim.index()));
         claim.is_for_own_volume()
@@ -119,7 +119,7 @@ impl State {
     }
 
     /// A volume that a job needs, and whose claim or definition would be forgotten with the node.
-    pub fn awaited_volume<'a>(&self, node: &'a Node) -> Option<&'a str> {
+    pub(super) fn awaited_volume<'a>(&self, node: &'a Node) -> Option<&'a str> {
         if let Some(claim) = node.volume_claims.iter().find(|claim| self.claim_binds(claim)) {
             return Some(&claim.volume);
         }

@@ -1,9 +1,10 @@
 //! What an operator does about single members of a group: holding one stopped, and going on without some.
 
+use api::attention::Proceeding;
 use model::Job;
 use model::id::{AllocId, EvalId, JobKey};
 use model::job::Excused;
-use scheduler::explain::{awaited_members, excused_members, kept_idle_members};
+use scheduler::explain::{awaited_members, doubted_volumes, excused_members, kept_idle_members};
 use state::Operation;
 
 use crate::Jobs;
@@ -28,24 +29,30 @@ impl Jobs<'_> {
         }
     }
 
-    /// Lets the job's paced stops go on without the members that they wait for now, and returns the names of those.
+    /// Lets the job's paced stops go on without the members that they wait for now, and the job without the volumes that
+    /// a restore has left in doubt.
     ///
     /// # Errors
     /// Fails for an unknown job.
-    pub async fn proceed(self, key: JobKey) -> Result<Vec<String>, ApiError> {
+    pub async fn proceed(self, key: JobKey) -> Result<Proceeding, ApiError> {
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let job = state.job(&key).ok_or_else(|| ApiError::NotFound("job not found".to_owned()))?;
+        let new_volumes = doubted_volumes(&state, job);
+        if !new_volumes.is_empty() {
+            let owner = JobKey::new(&job.namespace, job.registered_id());
+            self.app.operate(Operation::EndDoubt { job: Some(owner) }).await?;
+        }
         let mut names = awaited_members(&state, job, now_ns);
         if names.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Proceeding { without: Vec::new(), new_volumes });
         }
-        let shown = Vec::from_iter(names.iter().cloned());
+        let without = Vec::from_iter(names.iter().cloned());
         names.extend(excused_members(&state, job, now_ns));
         let excused =
             Excused { names, seen_index: state.index(), until_ns: now_ns.saturating_add(EXCUSED_NS) };
         let job_modify_index = job.job_modify_index;
         self.app.operate(Operation::ExcuseMembers { job: key, job_modify_index, excused }).await?;
-        Ok(shown)
+        Ok(Proceeding { without, new_volumes })
     }
 
     /// Warns of each lower count that has to keep a member which does not serve.

@@ -176,7 +176,7 @@ fn plan(
     stamp(&mut decision, now_ns, began.elapsed());
     if let Some(job) = state.job(&job.key()) {
         let mut unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
-        warnings.extend(unplaced.find_map(|group| scheduler::explain::pinned_wait(&state, job, group)));
+        warnings.extend(unplaced.find_map(|group| scheduler::explain::data_wait(&state, job, group)));
         warnings.extend(scheduler::explain::forbidden_eviction(&state, job, &decision.eval));
         warnings.extend(scheduler::explain::data_warnings(&state, job));
         let waits =

@@ -55,7 +55,10 @@ impl Machines<'_> {
             Some((member, _)) => self.app.raft.remove_member(member).await?,
             None => {}
         }
-        self.operate(self.app.state().removal_of(id, self.app.seed(), false)).await?;
+        let state = self.app.state();
+        let release = state.node(id).filter(|_| force).and_then(|node| state.release_of_files_on(node, None));
+        self.operate(state.removal_of(id, self.app.seed(), false)).await?;
+        self.app.operate_each(release).await?;
         tracing::warn!(machine = %id, "a machine was removed");
         Ok(summary)
     }
@@ -112,11 +115,11 @@ impl Machines<'_> {
 
 /// Says which data would be abandoned, and how to keep it. It names no job, which the caller may not be allowed to read.
 fn protected_data(state: &State, node: &Node) -> Option<String> {
-    if let Some(volume) = state.awaited_volume(node) {
-        let is_dynamic = node.dynamic_volumes.values().any(|own| own.name == volume);
+    if let Some(directory) = state.awaited_data(node) {
+        let is_dynamic = node.dynamic_volumes.contains_key(directory.name());
         let then_delete = if is_dynamic { " and delete it with `drover volume delete`" } else { "" };
         return Some(format!(
-            "a job needs its host volume {volume:?}; move the data, then release it with `drover volume claim \
+            "a job needs its {directory}; move the data, then release it with `drover volume claim \
              delete`{then_delete}, or run `drover node reclaim` if the machine was reinstalled"
         ));
     }

@@ -66,6 +66,7 @@ impl TableWatch {
 /// Notifies waiters of every applied batch until the server stops.
 pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
     let (mut epoch, mut after_gap) = (app.state().epoch(), false);
+    let mut level = app.state().feature_level();
     while !cancel.is_cancelled() {
         let mut batches = app.raft.subscribe(CAPACITY);
         if std::mem::replace(&mut after_gap, true) {
@@ -88,6 +89,10 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             let Ok(batch) = batch else { break };
             app.tables.publish(&batch.state);
             app.events.keep(&batch);
+            // The lower level has dropped some of what the agents reported, and a new session repeats it.
+            if std::mem::replace(&mut level, batch.state.feature_level()) != level {
+                app.sessions.end_all();
+            }
             for (_, event) in &batch.events {
                 match event {
                     Event::Alloc { alloc, desired_changed: true, .. } => app.sessions.wake(alloc.node_id),

@@ -92,8 +92,7 @@ pub(crate) async fn hosts(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
 }
 
 pub(crate) async fn proceed(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
-    let without = app.jobs().proceed(super::job_actions::key_of(request, job)).await?;
-    Ok(request.respond(&api::attention::Proceeding { without }))
+    Ok(request.respond(&app.jobs().proceed(super::job_actions::key_of(request, job)).await?))
 }
 
 pub(crate) async fn acknowledge(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {

@@ -116,16 +116,17 @@ pub(crate) async fn evaluate(app: &Arc<HttpApp>, request: &Request, id: &str) ->
 
 pub(crate) async fn purge(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node_id = NodeId(lookup::id(id, "node")?);
-    if !request.params.flag("force")? {
-        let state = app.state();
-        if let Some(volume) = state.node(node_id).and_then(|node| state.awaited_volume(node)) {
-            return Err(ApiError::Refused(format!(
-                "a job needs host volume {volume:?} of this node, and a purge would forget where its data is; if the \
-                 machine was reinstalled, run `drover node reclaim`; if the data is gone for good, add ?force=true"
-            )));
-        }
+    let (state, is_forced) = (app.state(), request.params.flag("force")?);
+    let node = state.node(node_id);
+    if let Some(directory) = node.filter(|_| !is_forced).and_then(|node| state.awaited_data(node)) {
+        return Err(ApiError::Refused(format!(
+            "a job needs {directory} of this node, and a purge would forget where its data is; if the machine was \
+             reinstalled, run `drover node reclaim`; if the data is gone for good, add ?force=true"
+        )));
     }
     let done = app.operate(Operation::PurgeNode { node_id, seed: app.seed() }).await?;
+    app.operate_each(node.filter(|_| is_forced).and_then(|node| state.release_of_files_on(node, None)))
+        .await?;
     Ok(updated(request, &done))
 }
 

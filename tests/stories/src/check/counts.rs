@@ -110,7 +110,9 @@ impl Checker {
 
 /// Each index of such a group has its own data.
 fn goes_by_index(group: &TaskGroup) -> bool {
-    group.volumes.values().any(|volume| volume.per_alloc) || crate::job::is_pinned(group)
+    let disk = &group.ephemeral_disk;
+    let writes = group.volumes.values().any(|volume| volume.kind == "host".into() && !volume.read_only);
+    group.volumes.values().any(|volume| volume.per_alloc) || writes || disk.sticky || disk.migrate
 }
 
 /// All that the versions of a story can differ in, but the counts.

@@ -65,6 +65,7 @@ excuses! {
     AwaitsFirstRoom: "has not found capacity for its first allocation",
     AwaitsKeptAllocation: "An `unknown` allocation with `replace = false`",
     DoesNotFitQuota: "A job that does not fit the free capacity or its quota holds up no other",
+    FilesAreNews: "hear of its first file only after they have placed",
     AwaitsInventories: "the servers ask the nodes what runs before they start or stop anything unasked",
 }
 

@@ -105,6 +105,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
 pub(super) fn can_surge(group: &TaskGroup) -> bool {
     group.migrate.as_ref().is_some_and(|migrate| migrate.surge)
         && !has_exclusive_volume(group)
+        && !group.ephemeral_disk.migrate
         && group.volumes.values().all(|volume| !volume.sticky && !volume.create)
 }
 

@@ -52,6 +52,7 @@ impl Checker {
         self.finality.abandoned.extend(old.given_up.into_keys());
         self.unended = old.unended;
         self.pins = old.pins.after_restore();
+        self.files = old.files.after_restore();
         self.holds.has_queues = old.holds.has_queues;
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();
@@ -84,6 +85,7 @@ impl Checker {
         self.availability.once_healthy.extend(healthy.map(|alloc| alloc.id));
         self.finality.learn_counts(state);
         self.budget.forget();
+        self.note_told_files(state);
         self.availability.learn_what_serves(state);
         if let Err(why) = state.check_rows() {
             self.broken("Capacity", "an inventory makes the state unsound", why);

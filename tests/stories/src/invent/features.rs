@@ -13,6 +13,8 @@ pub enum Feature {
     HostVolumes,
     /// Two jobs that bring volumes of the same names.
     OwnVolumes,
+    /// Tasks that write files, in jobs as a newcomer writes them: with no `protected` and no `sticky` in a volume block.
+    Newcomers,
     /// A protected group.
     Protected,
     /// A backup that is restored.
@@ -40,6 +42,7 @@ const CHANCES: [(Feature, u64); 7] = [
 const CHANCE_OF_REGIONS: u64 = 4;
 const CHANCE_OF_OWN_VOLUMES: u64 = 15;
 const CHANCE_OF_ILLNESSES: u64 = 40;
+const CHANCE_OF_NEWCOMERS: u64 = 20;
 
 pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Feature> {
     if random.percent(CHANCE_OF_REGIONS) && forced.is_empty() || forced.contains(&Feature::Regions) {
@@ -57,6 +60,15 @@ pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Fe
         || Random::new(seed.rotate_left(32) ^ 1).percent(CHANCE_OF_ILLNESSES)
     {
         features.push(Feature::Illnesses);
+    }
+    if forced.contains(&Feature::Newcomers)
+        || forced.is_empty() && Random::new(seed.rotate_left(32) ^ 2).percent(CHANCE_OF_NEWCOMERS)
+    {
+        features.retain(|feature| *feature != Feature::Protected || forced.contains(feature));
+        features.push(Feature::Newcomers);
+        if !features.contains(&Feature::OwnVolumes) {
+            features.push(Feature::HostVolumes);
+        }
     }
     features
 }

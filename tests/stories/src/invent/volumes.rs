@@ -40,6 +40,7 @@ pub(super) const HOST_VERBS: [&str; 11] = [
 ];
 pub(super) const OWN_VERBS: [&str; 10] =
     ["purge", "purge", "stop-and-start", "release", "drain", "drain", "silence", "stop-alloc", "crash", "gc"];
+pub(super) const NEWCOMER_VERBS: [&str; 6] = ["copy", "die", "silence", "stop-and-start", "scale", "gc"];
 const CALLS: [&str; 7] = ["attach", "detach", "mount", "unmount", "answer", "refuse", "delay"];
 
 impl Author {
@@ -59,8 +60,10 @@ impl Author {
             }
         }
         if self.has(Feature::HostVolumes) && self.random.percent(chance) {
-            words +=
-                *self.random.pick(&[" host", " host", " host", " host=sticky", " host=read-only", " sticky"]);
+            words += *self.random.pick(match self.has(Feature::Newcomers) {
+                true => &[" host", " host", " host sticky", " sticky", " sticky migrates", " migrates"],
+                false => &[" host", " host", " host", " host=sticky", " host=read-only", " sticky"],
+            });
         }
         if self.has(Feature::OwnVolumes)
             && is_counted
@@ -68,6 +71,15 @@ impl Author {
             && !words.contains("param")
         {
             words += *self.random.pick(&[" brings", " brings=each"]);
+        }
+        if self.has(Feature::Newcomers) {
+            words += *self.random.pick(&[
+                " writes=start",
+                " writes=start",
+                " writes=start",
+                " writes=late",
+                " writes=end",
+            ]);
         }
         if self.has(Feature::Protected) && is_counted && self.random.percent(chance) {
             words += *self.random.pick(&[" protected", " protected", " protected replace=false"]);

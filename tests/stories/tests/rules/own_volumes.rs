@@ -75,3 +75,30 @@ fn a_job_goes_on_at_once_when_the_node_of_its_volume_is_given_up() {
     story.steps("force-purge n1, wait 2");
     assert_eq!(nodes(&story.see("db")), ["n2"]);
 }
+
+#[test]
+fn new_servers_wait_for_a_node_that_joined_after_the_backup() {
+    for (end, node) in [("back n2", "n2"), ("proceed db", "n1"), ("wait 3600", "n1")] {
+        let mut story = Script::start(1);
+        story.steps("save, ineligible n1, node n2");
+        story.deploy("db brings");
+        story.steps("silence n2, wait 30, restore new, wait 40");
+        story.run("db brings");
+        waits_with(&mut story, "`drover job proceed db` makes an empty one");
+        story.step(end);
+        story.until("db", "its start", |db| nodes(db) == [node]);
+    }
+}
+
+#[test]
+fn a_volume_that_the_backup_has_as_given_up_may_be_in_use_again() {
+    let mut story = Script::start(1);
+    story.deploy("db brings");
+    story.steps("purge db, wait 5, release db, save");
+    story.deploy("db brings");
+    story.steps("purge db, wait 5, gc, wait 2, node n2, restore new, wait 3700, ineligible n1");
+    story.run("db brings");
+    waits_with(&mut story, "on n1 since the restored backup");
+    story.step("eligible n1");
+    story.until("db", "its start", |db| nodes(db) == ["n1"]);
+}

@@ -1,4 +1,4 @@
-//! `volume claim list` and `volume claim delete`: the claims with which allocations stick to host volumes.
+//! `volume claim list` and `volume claim delete`: the claims that bind allocations to their data.
 
 use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
@@ -41,17 +41,21 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    let list = Command::new("list", "List the claims on sticky host volumes", list)
+    let list = Command::new("list", "List the claims that bind allocations to their data", list)
         .usage("[options] [<claim id>]")
         .example("-job=db")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <claim_id>"));
-    let delete = Command::new("delete", "Delete a claim on a sticky host volume", delete)
+    let delete = Command::new("delete", "Let an allocation go on without its data", delete)
         .usage("[options] <claim id>")
-        .note("The allocation's next replacement may get another volume, without the data of this one. This also releases \
-             a protected allocation, from all host volumes that it writes.")
+        .note("The allocation's next replacement may start on an empty volume or disk, and one that waits goes on at once. This \
+             holds for all that it writes. It deletes no file of a volume.")
         .example("7c1e40b2")
         .arity(Arity::one("<claim_id>"));
-    Command::group("claim", "Interact with claims on sticky host volumes", vec![list, delete])
+    Command::group(
+        "claim",
+        "Interact with the claims that bind allocations to their data",
+        vec![list, delete],
+    )
 }
 
 async fn list(args: &ClaimList, console: Console) -> Result<u8, Failure> {

@@ -131,9 +131,10 @@ impl Site {
     /// Deletes the first claim.
     pub(super) fn release(&mut self) {
         let seed = self.cluster.seed();
-        let (node, claim) = self.cluster.state.sticky_claims().next().unwrap();
-        let operation = Operation::DeleteVolumeClaim { node_id: node.id, id: claim.id(node.id), seed };
-        self.apply(Command::Operate { operation });
+        let (node, claim) = self.cluster.state.claims().next().unwrap();
+        for operation in self.cluster.state.release_of_claim(node, &claim, seed) {
+            self.apply(Command::Operate { operation });
+        }
     }
 
     /// Allocations, evaluations and then jobs and nodes go in rounds of their own.
@@ -197,8 +198,10 @@ impl Site {
         listed(
             self.cluster
                 .state
-                .sticky_claims()
-                .map(|(node, claim)| format!("{}{}", claim.index(), node.name))
+                .claims()
+                .map(|(node, claim)| {
+                    format!("{}{}", claim.index(), self.cluster.state.node(node).unwrap().name)
+                })
                 .collect(),
         )
     }

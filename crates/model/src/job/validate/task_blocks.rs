@@ -267,6 +267,9 @@ impl VolumeRequest {
         if self.shared && (self.sticky || self.kind == VolumeKind::Csi) {
             faults.add("only a host volume that is not sticky can be shared");
         }
+        if self.cache && self.kind == VolumeKind::Csi {
+            faults.add("only a host volume can be a cache");
+        }
         self.add_faults_of_create(everywhere, canaries, &mut faults);
         match &self.kind {
             VolumeKind::Host => {

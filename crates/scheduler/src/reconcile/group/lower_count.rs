@@ -14,15 +14,14 @@ use crate::reconcile::slot::Slot;
 use crate::stops::Reliance;
 
 /// Swaps slots, so that `beyond` has those that go. An allocation that stays keeps its name, and its successor gets that
-/// of its new position. Batch work, `per_alloc` volumes and the claims of a protected group belong to their names, so those go by name.
+/// of its new position. Batch work and data belong to their names, so those go by name.
 pub(super) fn keep_the_best<'a>(outset: &Outset<'a>, counted: &mut [Slot<'a>], beyond: &mut [Slot<'a>]) {
     let Outset { job, group, .. } = *outset;
     if beyond.is_empty() || job.kind == JobType::Batch || group.volumes.values().any(|one| one.per_alloc) {
         return;
     }
-    // What a lower count has kept before the group was pinned has to stay.
-    let is_pinned = !outset.input.state.pinning_volumes(job, group, 0).is_empty();
-    if is_pinned && !beyond.iter().any(Slot::is_kept_beyond_count) {
+    // What a lower count has kept before the group had data has to stay.
+    if outset.input.state.homes(job).go_by_index(group) && !beyond.iter().any(Slot::is_kept_beyond_count) {
         return;
     }
     let all: Vec<&Slot<'a>> = counted.iter().chain(&*beyond).collect();

@@ -115,6 +115,8 @@ impl Tx<'_> {
             alloc_modify_index: self.before_restore(found.alloc.alloc_modify_index),
             ..found.alloc.clone()
         };
+        // Servers of the previous release would drop this.
+        alloc.files.take_if(|_| !self.has_rule(Rule::FilesBindMembers));
         // The canary of a later deployment may have been promoted, so it competes for its name.
         if let Some(status) = &mut alloc.deployment_status {
             status.canary &= self.state.deployment(alloc.deployment_id).is_some();
@@ -163,7 +165,7 @@ impl Tx<'_> {
         if alloc.desired_status == DesiredStatus::Run {
             let is_done = alloc.has_done_its_work() && self.has_rule(Rule::GivenUpWorkStaysFinished);
             self.note_leaving(alloc, if is_done { Leaving::Finished } else { Leaving::Lost });
-            (alloc.desired_status, alloc.desired_description) = (DesiredStatus::Stop, description.to_owned());
+            (alloc.desired_status, alloc.desired_description) = (DesiredStatus::Stop, description.into());
             alloc.modify_time_ns = self.now_ns;
         }
     }

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::footprint::{DataUse, Footprint, Use, called_names};
 use api::ingress;
-use model::job::data::Store;
 use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
+use model::job::{Directory, Store};
 use model::{Job, TaskGroup};
 use sorting::Inserted;
 use state::State;
@@ -59,8 +59,13 @@ fn drops_own_volume(state: &State, job: &Job) -> bool {
     let after = Footprint::of(job);
     Footprint::of(old).data.iter().any(|(words, used)| {
         matches!(used.data.store, Store::HostVolume { request, .. } if request.create)
+            && !is_cache(old, used)
             && !after.data.contains_key(words)
     })
+}
+
+fn is_cache(job: &Job, used: &DataUse<'_>) -> bool {
+    job.group(used.group).is_some_and(|group| group.is_cache(used.data.store))
 }
 
 /// The stored version, if this one can take something away from it.
@@ -90,7 +95,7 @@ fn losses_in_use(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
 fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
     let key = job.key();
     let (before, after, mut found) = (Footprint::of(old), Footprint::of(job), Vec::new());
-    for (words, used) in &before.data {
+    for (words, used) in before.data.iter().filter(|(_, used)| !is_cache(old, used)) {
         found.extend(
             lost_data(words, used, after.data.get(words))
                 .map(|why| Effect::DropsData.mistake(used.group, &why)),
@@ -155,7 +160,8 @@ fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
 fn lost_disks<'a>(old: &'a Job, job: &'a Job) -> impl Iterator<Item = Mistake> {
     let lasts = |group: &&TaskGroup| group.data().iter().any(|data| matches!(data.store, Store::Disk { .. }));
     // Each run of batch work begins with an empty disk anyway.
-    let groups = old.task_groups.iter().filter(lasts).filter(|_| !old.kind.runs_to_completion());
+    let is_kept = |group: &&TaskGroup| group.kept_directories(0).any(|kept| kept == Directory::Disk);
+    let groups = old.task_groups.iter().filter(is_kept).filter(|_| !old.kind.runs_to_completion());
     groups.filter(move |before| job.group(&before.name).filter(lasts).is_none()).map(|before| {
         let why = "the present version keeps the group's ephemeral_disk, and this one does not, so its files are deleted";
         Effect::DropsData.mistake(&before.name, why)

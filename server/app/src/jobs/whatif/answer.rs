@@ -18,10 +18,9 @@ impl Simulation<'_> {
                 && self.state.alloc(*id).is_some_and(|after| after.is_cut_off_by_drain());
             let why = if is_cut_off { "batch work is not moved; the drain's deadline ends it" } else { why };
             let left_behind = Some(scheduler::explain::left_behind(alloc)).filter(|data| !data.is_empty());
-            let pinned_by = before
-                .pin_of(alloc)
-                .filter(|_| before.is_protected(alloc))
-                .map(|claim| claim.id(alloc.node_id));
+            let job = before.job(&alloc.job_key()).filter(|_| before.is_protected(alloc));
+            let pin = job.and_then(|job| scheduler::protected::pin(before, job, alloc));
+            let pinned_by = pin.map(|pin| pin.claim.id(pin.node_id));
             moves.insert(
                 *id,
                 Move {

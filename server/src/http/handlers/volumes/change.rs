@@ -59,6 +59,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     if answer.status != StatusCode::OK {
         return Ok(answer);
     }
+    app.operate_each(state.release_of_files_on(node, Some(&volume.name))).await?;
     let index = registered(app, |state| find(state, "*", id).is_none().then(|| state.index())).await?;
     Ok(request.respond(&HostVolumeDeleted { index }).with_header("x-nomad-index", index))
 }

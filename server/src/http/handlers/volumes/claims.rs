@@ -1,9 +1,9 @@
-//! Handlers for the claims on sticky host volumes.
+//! Handlers for the claims that bind members to their data.
 
 use std::sync::Arc;
 
 use api::volumes::VolumeClaim;
-use state::{Operation, Refusal, Table};
+use state::{Refusal, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking;
@@ -13,15 +13,17 @@ use app::requests::error::ApiError;
 use app::requests::message::namespace_or_default;
 use app::requests::message::{Request, Response};
 
-/// A claim is stored with its node, and ends with its job.
-const TABLES: [Table; 2] = [Table::Nodes, Table::Jobs];
+/// A claim is stored with its node or stands for an allocation's files, and ends with its job.
+const TABLES: [Table; 3] = [Table::Nodes, Table::Jobs, Table::Allocs];
 
 pub(crate) async fn list_claims(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let namespace = namespace_or_default(request.namespace());
     let selects = |name: &str, value: &str| ["", value].contains(&request.param(name));
     blocking::read(app, request, &TABLES, |state, options| {
-        let wanted =
-            state.sticky_claims().map(|(node, claim)| VolumeClaim::new(node, claim)).filter(|claim| {
+        let wanted = state
+            .claims()
+            .map(|(id, claim)| VolumeClaim::new(id, state.node(id).map(|node| &**node), &claim))
+            .filter(|claim| {
                 request.lists(namespace, &claim.namespace)
                     && claim.id.starts_with(&options.prefix)
                     && selects("job_id", &claim.job_id)
@@ -42,9 +44,9 @@ pub(crate) async fn delete_claim(
 ) -> Result<Response, ApiError> {
     let (state, namespace) = (app.state(), namespace_or_default(request.namespace()));
     let found = state
-        .sticky_claims()
-        .find(|(node, claim)| request.lists(namespace, &claim.namespace) && claim.id(node.id) == id);
-    let node_id = found.ok_or(Refusal::UnknownVolumeClaim)?.0.id;
-    let operation = Operation::DeleteVolumeClaim { node_id, id: id.to_owned(), seed: app.seed() };
-    Ok(Response::written(app.operate(operation).await?.index))
+        .claims()
+        .find(|(node, claim)| request.lists(namespace, &claim.namespace) && claim.id(*node) == id);
+    let (node_id, claim) = found.ok_or(Refusal::UnknownVolumeClaim)?;
+    let index = app.operate_each(state.release_of_claim(node_id, &claim, app.seed())).await?;
+    Ok(Response::written(index))
 }

@@ -57,12 +57,12 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The volume is unknown, or allocations use it.
     Delete "/v1/volume/host/:volume" Write [Namespace(&[HostVolumeDelete])] => volumes::delete(volume),
         query("namespace").answers(&[Json(HostVolumeDeleted::schema)]);
-    /// List the claims on sticky host volumes
+    /// List the claims that bind allocations to their data
     Get "/v1/volumes/claims" Read [Namespace(&[HostVolumeRead])] => volumes::list_claims(),
         query("@read @page job_id task_group volume_name").answers(&[Json(Vec::<VolumeClaim>::schema)]);
-    /// Delete a claim on a sticky host volume
+    /// Let an allocation go on without its data
     ///
-    /// A running allocation keeps its volume. Its replacement may take any volume of that name, and claims it.
+    /// A running allocation keeps its files. Its replacement may start on an empty volume or disk.
     ///
     /// - 500: The claim is unknown.
     Delete "/v1/volumes/claim/:claim" Write [Namespace(&[HostVolumeDelete])] => volumes::delete_claim(claim),

@@ -1,0 +1,112 @@
+//! Stores what the leader has decided about members' files. `state/homes.rs` makes those decisions.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::alloc::Leaving;
+use model::id::{AllocId, JobKey};
+use model::job::Directory;
+use model::plan::{Inheritance, Placement, Plan};
+use model::{Allocation, DesiredStatus, JobStatus, Trigger};
+
+use super::Tx;
+use super::node_evals::is_active;
+use crate::Rule;
+
+impl Tx<'_> {
+    pub(super) fn inheritance_of<'p>(&self, placement: &'p Placement) -> Option<&'p Inheritance> {
+        placement.inheritance.as_deref().filter(|_| self.has_rule(Rule::FilesBindMembers))
+    }
+
+    /// Call this once it is known whom the new allocation awaits.
+    pub(super) fn inherit_files(&mut self, alloc: &mut Allocation, placement: &Placement) {
+        let Some(inheritance) = self.inheritance_of(placement) else { return };
+        let is_withheld = alloc.is_withheld();
+        alloc.change_files(|files| {
+            files.expected.clone_from(&inheritance.expected);
+            files.assumed_empty.extend(inheritance.assumed_empty.iter().filter(|_| is_withheld).cloned());
+        });
+        for name in &inheritance.own_caches {
+            self.drop_own_claim_elsewhere(alloc.node_id, name);
+        }
+    }
+
+    /// True if a predecessor has written files since the allocation was placed, as many programs do when they stop.
+    pub(super) fn has_missed_files(&self, alloc: &Allocation) -> bool {
+        let mut assumed_empty = alloc.files.iter().flat_map(|files| &files.assumed_empty);
+        assumed_empty.any(|directory| {
+            let mut awaited = alloc.awaits.iter().filter_map(|id| self.state.alloc(*id));
+            awaited.any(|before| !before.is_canary() && before.has_files_in(directory))
+        })
+    }
+
+    /// True if a member that the plan takes to have no files has reported some since the scheduler's snapshot.
+    pub(super) fn is_overtaken_by_files(&self, plan: &Plan) -> bool {
+        let mut assumed_empty = BTreeSet::new();
+        for placement in &plan.placements {
+            let directories = self.inheritance_of(placement).into_iter().flat_map(|own| &own.assumed_empty);
+            assumed_empty
+                .extend(directories.map(|directory| (&placement.task_group, placement.index, directory)));
+        }
+        let is_news =
+            |alloc: &&Arc<Allocation>| alloc.modify_index > plan.snapshot_index && !alloc.is_canary();
+        !assumed_empty.is_empty()
+            && self.state.allocs_of_job(&plan.job).filter(is_news).any(|alloc| {
+                let mut found = alloc.found_files().into_iter().flatten();
+                found.any(|directory| {
+                    assumed_empty.contains(&(&alloc.task_group, alloc.index().unwrap_or(0), directory))
+                })
+            })
+    }
+
+    /// Stops an allocation of which its node has never heard, and has the scheduler fill its predecessor's place again.
+    pub(super) fn place_again(&mut self, alloc: &Allocation) {
+        let mut stopped = Allocation { modify_time_ns: self.now_ns, ..alloc.clone() };
+        self.note_leaving(&mut stopped, Leaving::NotNeeded);
+        stopped.desired_status = DesiredStatus::Stop;
+        stopped.desired_description = "alloc is placed again, because its predecessor has left files".into();
+        self.put_alloc(stopped, true);
+        let previous = self.state.alloc(alloc.previous_allocation);
+        if let Some(previous) = previous.filter(|previous| previous.next_allocation == alloc.id) {
+            self.put_alloc(
+                Allocation { next_allocation: AllocId::NIL, ..Allocation::clone(previous) },
+                false,
+            );
+        }
+        if let Some(job) = self.state.job(&alloc.job_key()).cloned() {
+            self.evaluate(&job, Trigger::AllocStop);
+        }
+    }
+
+    pub(super) fn give_up_files(&mut self, files: &[(AllocId, Directory)]) {
+        let mut jobs = BTreeSet::new();
+        for (id, directory) in files {
+            let Some(mut alloc) = self.state.alloc(*id).map(|alloc| Allocation::clone(alloc)) else {
+                continue;
+            };
+            alloc.change_files(|files| {
+                files.expected.remove(directory);
+                // One that has not run yet may still write files of its own, and those count.
+                files.given_up.extend(files.found.is_some().then(|| directory.clone()));
+            });
+            jobs.insert(alloc.job_key());
+            let may_wait = !alloc.terminal();
+            self.put_alloc(alloc, may_wait);
+        }
+        for key in jobs {
+            let job = self.state.job(&key).filter(|job| is_active(job) && job.status != JobStatus::Dead);
+            if let Some(job) = job.cloned() {
+                self.evaluate(&job, Trigger::NodeUpdate);
+            }
+        }
+    }
+
+    /// Ends the doubt about the volumes of one job, or the wait for unknown nodes.
+    pub(super) fn end_doubt(&mut self, job: Option<&JobKey>) {
+        self.change_takeover(|takeover| match job {
+            Some(job) => drop(takeover.undoubted_jobs.insert(job.clone())),
+            None => takeover.has_met_all_nodes = true,
+        });
+        self.evaluate_jobs_that_bring_volumes();
+    }
+}

@@ -1,0 +1,139 @@
+//! A member that has written files returns to them, or waits. No job here has a safeguard.
+
+use stories::Script;
+
+const KINDS: [&str; 3] = ["host", "sticky", "migrates"];
+
+/// The job `db` runs on n1, and n2 has an empty volume of the same name.
+fn beside_an_empty_node(words: &str) -> Script {
+    let mut story = Script::start(0);
+    story.step("node n1 disk");
+    story.deploy(&format!("db {words}"));
+    story.steps("wait 1, node n2 disk");
+    story
+}
+
+fn waits(story: &mut Script) -> String {
+    story.until("db", "its need for attention", |db| db.condition.is_some());
+    story.step("wait 20");
+    let db = story.see("db");
+    assert!(db.nodes().is_empty(), "{db:?}");
+    db.condition.expect("it still needs attention").reason
+}
+
+fn runs_on(story: &mut Script, node: &str) {
+    story.until("db", node, |db| db.nodes() == [node]);
+}
+
+#[test]
+fn a_member_waits_for_the_node_with_its_files() {
+    for kind in ["host", "sticky"] {
+        let mut story = beside_an_empty_node(&format!("{kind} writes=start"));
+        story.steps("silence n1, wait 30, gc, purge-node n1");
+        let reason = waits(&mut story);
+        assert!(
+            reason.contains("on n1, which is down") && reason.contains("`drover volume claim delete"),
+            "{reason}"
+        );
+        story.step("back n1");
+        runs_on(&mut story, "n1");
+    }
+}
+
+#[test]
+fn a_migrating_disk_is_fetched_when_its_node_returns() {
+    let mut story = beside_an_empty_node("migrates writes=start");
+    story.steps("silence n1, wait 30, gc");
+    waits(&mut story);
+    story.step("back n1");
+    runs_on(&mut story, "n2");
+}
+
+#[test]
+fn one_command_ends_the_wait_at_once() {
+    for (kind, command) in KINDS.into_iter().flat_map(|kind| [(kind, "release db"), (kind, "force-purge n1")])
+    {
+        let mut story = beside_an_empty_node(&format!("{kind} writes=start"));
+        story.steps("die n1, wait 30");
+        waits(&mut story);
+        story.steps(&format!("{command}, wait 3"));
+        assert_eq!(story.see("db").nodes(), ["n2"], "{kind}: {command}");
+    }
+}
+
+#[test]
+fn a_member_without_files_and_a_cache_fail_over() {
+    let caches = ["host", "sticky", "migrates", "brings"].map(|kind| format!("{kind} writes=start cache"));
+    for words in caches.iter().map(String::as_str).chain(KINDS).chain(["host=read-only writes=start"]) {
+        let mut story = beside_an_empty_node(words);
+        story.step("die n1");
+        runs_on(&mut story, "n2");
+    }
+}
+
+#[test]
+fn a_new_version_that_calls_it_a_cache_ends_the_wait() {
+    let mut story = beside_an_empty_node("host writes=start");
+    story.steps("die n1, wait 30");
+    waits(&mut story);
+    story.run("db host writes=start cache");
+    runs_on(&mut story, "n2");
+}
+
+#[test]
+fn a_directory_with_files_takes_the_member_but_its_own_comes_first() {
+    let mut story = beside_an_empty_node("host writes=start");
+    story.steps("copy n2, wait 2");
+    assert_eq!(story.deploy("db host writes=start release=2 likes=n2").nodes(), ["n1"]);
+    story.step("die n1");
+    runs_on(&mut story, "n2");
+}
+
+#[test]
+fn a_new_member_does_not_wait() {
+    let mut story = beside_an_empty_node("host writes=start distinct_hosts");
+    assert_eq!(story.deploy("db host writes=start distinct_hosts count=2").nodes().len(), 2);
+}
+
+#[test]
+fn files_that_a_task_writes_while_it_stops_count() {
+    for kind in ["host", "sticky"] {
+        let mut story = beside_an_empty_node(&format!("{kind} writes=end shutdown=3"));
+        story.steps("drain n1 60, wait 10");
+        waits(&mut story);
+        story.step("undrain n1");
+        runs_on(&mut story, "n1");
+    }
+}
+
+#[test]
+fn a_stopped_job_and_a_count_of_zero_keep_their_files() {
+    for kind in KINDS {
+        for (away, back) in [("stop db", "start db"), ("scale db 0", "scale db 1")] {
+            let mut story = beside_an_empty_node(&format!("{kind} writes=start"));
+            story.steps(&format!("{away}, wait 5"));
+            story.collect();
+            story.steps(&format!("ineligible n1, {back}, wait 10, eligible n1"));
+            runs_on(&mut story, if kind == "migrates" { "n2" } else { "n1" });
+        }
+    }
+}
+
+#[test]
+fn a_stopped_job_without_files_and_ended_batch_work_are_collected() {
+    for (words, end) in [("host sticky", "stop db"), ("host sticky writes=start type=batch", "wait 1")] {
+        let mut story = Script::start(0);
+        story.step("node n1 disk");
+        story.run(&format!("db {words}"));
+        story.steps(&format!("wait 10, {end}, wait 5, gc"));
+        assert!(!story.has_job("db"), "{words}");
+    }
+}
+
+#[test]
+fn a_canary_does_not_begin_with_an_empty_disk() {
+    let mut story = beside_an_empty_node("sticky writes=start canary=1 auto_promote");
+    story.run("db sticky writes=start canary=1 auto_promote release=2");
+    let db = story.until("db", "its need for attention", |db| db.condition.is_some());
+    assert!(db.live().len() == 1 && db.condition.is_some_and(|one| one.reason.contains("Remove canary")));
+}
