@@ -114,11 +114,10 @@ impl World {
     }
 
     fn write(&mut self, at: usize, alloc: AllocId, directory: &Directory) {
-        match directory {
-            Directory::Volume(name) => {
-                drop(self.files.volumes.insert((self.machines[at].node.name.clone(), name.clone())))
-            }
-            Directory::Disk => drop(self.files.disks.entry(alloc).and_modify(|disk| disk.has_files = true)),
+        if let Directory::Volume(name) = directory {
+            self.files.volumes.insert((self.machines[at].node.name.clone(), name.clone()));
+        } else if let Some(disk) = self.files.disks.get_mut(&alloc) {
+            disk.has_files = true;
         }
     }
 

@@ -14,7 +14,7 @@ use model::injected_faults::{self, Bug};
 use model::job::{Directory, VolumeRequest};
 use model::node::VolumeClaim;
 use model::plan::Inheritance;
-use model::{Allocation, Job, JobStatus, Node, TaskGroup};
+use model::{Allocation, Job, Node, TaskGroup};
 
 use super::State;
 use crate::Rule;
@@ -264,7 +264,7 @@ impl<'a> Homes<'a> {
         }
         // Only a further attempt at the same work needs the files of batch work.
         let goes_on = match member.previous.is_nil() {
-            true => writer.is_of(self.job) && self.job.status != JobStatus::Dead && !self.job.stop,
+            true => writers::is_continued(self.state, self.job, writer),
             false => begun.is_some(),
         };
         (goes_on && writer.leaving() != Some(Leaving::Finished)).then_some(writer)

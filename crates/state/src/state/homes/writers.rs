@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::iter::successors;
 
+use model::alloc::Leaving;
 use model::id::AllocId;
 use model::job::Directory;
-use model::{Allocation, DesiredStatus, Job};
+use model::{Allocation, Job, JobStatus};
 
 use crate::State;
 
 /// The allocations of a job that answer for files, or once did.
-#[derive(Default)]
 pub(super) struct Writers<'a> {
+    state: &'a State,
     by_member: BTreeMap<(&'a str, u64), Vec<&'a Allocation>>,
     /// By index, those whose group no longer writes the volume. A group that took it over, as by a new name, follows them.
     by_left_volume: BTreeMap<(Directory, u64), Vec<&'a Allocation>>,
@@ -20,7 +21,8 @@ pub(super) struct Writers<'a> {
 
 impl<'a> Writers<'a> {
     pub(super) fn of(state: &'a State, job: &Job) -> Self {
-        let (key, mut writers) = (job.key(), Writers::default());
+        let (key, by_member, by_left_volume) = (job.key(), BTreeMap::new(), BTreeMap::new());
+        let mut writers = Writers { state, by_member, by_left_volume, has_any_files: false };
         let counts = |alloc: &&Allocation| {
             alloc.job_create_index == job.create_index && alloc.answers_for_files() && !alloc.is_canary()
         };
@@ -47,14 +49,14 @@ impl<'a> Writers<'a> {
 
     pub(super) fn last(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
         let all = || self.all(group, index, directory);
-        let last = all().max_by_key(|alloc| recency(alloc))?;
+        let last = all().max_by_key(|alloc| recency(self.state, alloc))?;
         if last.has_files_in(directory) || last.has_given_up(directory) {
             return Some(last);
         }
         // It has outlasted its stand-in, whose files it never had.
         let later =
             all().filter(|alloc| alloc.create_index > last.create_index && alloc.has_files_in(directory));
-        later.max_by_key(|alloc| recency(alloc)).or(Some(last))
+        later.max_by_key(|alloc| alloc.create_index).or(Some(last))
     }
 
     /// An allocation without a lasting disk counts for the disk too, because it ends the line along which that passes.
@@ -98,12 +100,16 @@ pub(super) fn heirs_of<'a>(state: &'a State, writer: &'a Allocation) -> impl Ite
     successors(Some(writer), next).take(Allocation::DISK_LINE_MAX)
 }
 
-/// The one that has served last counts, and not the newest: a stand-in may have given way to the one that it replaced.
-fn recency(alloc: &Allocation) -> (u64, u64) {
-    let served_until = match alloc.desired_status {
-        DesiredStatus::Run if alloc.occupies() => u64::MAX,
-        DesiredStatus::Run => alloc.modify_index,
-        DesiredStatus::Stop | DesiredStatus::Evict => alloc.alloc_modify_index,
-    };
-    (served_until, alloc.create_index)
+/// True if a further attempt at the writer's batch work runs, or is to come.
+pub(super) fn is_continued(state: &State, job: &Job, writer: &Allocation) -> bool {
+    let attempts = successors(Some(writer), |alloc| state.alloc(alloc.next_allocation).map(|next| &**next));
+    let mut attempts = attempts.take(Allocation::DISK_LINE_MAX);
+    !job.stop && job.status != JobStatus::Dead && attempts.any(|alloc| !alloc.terminal() || alloc.is_of(job))
+}
+
+/// The newest counts, unless it has given way to the one that it was to replace. No time or later index of a row can
+/// tell, because the servers also change allocations that have long ended.
+fn recency(state: &State, alloc: &Allocation) -> (bool, bool, u64) {
+    let runs = !alloc.terminal() && state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
+    (runs, alloc.leaving() != Some(Leaving::Reconnected), alloc.create_index)
 }
