@@ -149,8 +149,13 @@ impl Tx<'_> {
         let updates = plan.stops.iter().any(|stop| stop.why == Some(Leaving::Update));
         let mut previous =
             plan.placements.iter().map(|placement| placement.previous).filter(|id| !id.is_nil());
+        // The scheduler may name a hold that it has seen: the job was stopped since, and the disk is still wanted.
+        let is_unseen = |alloc: &Allocation| {
+            !self.has_rule(Rule::FilesBindMembers) || alloc.modify_index > plan.snapshot_index
+        };
         updates && self.state.is_budget_used_after(&plan.job, plan.snapshot_index)
-            || previous.any(|id| self.state.alloc(id).is_some_and(|alloc| alloc.is_held()))
+            || previous
+                .any(|id| self.state.alloc(id).is_some_and(|alloc| alloc.is_held() && is_unseen(alloc)))
     }
 
     /// The nodes on which not all placements still fit, in order. `resources` has those of each placement.

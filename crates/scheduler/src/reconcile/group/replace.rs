@@ -61,8 +61,12 @@ impl<'a> GroupReconciler<'a> {
             place.is_unproven = last.is_some_and(|alloc| self.rollout.follows_a_crash(alloc));
             self.changes.total -= i64::from(self.changes.total > 1);
         }
+        // An update that has emptied a place has spent its share of the budget there, with or without room.
+        let is_emptied_by_update =
+            matches!(occupant, Occupant::Vacated(alloc) if alloc.leaving() == Some(Leaving::Update));
         place.lacks_room = place.request().is_some()
             && role == Role::Counted
+            && !is_emptied_by_update
             && self.outset.input.eval.is_some()
             && self.outset.finds_no_room(index);
         let updates = &mut self.changes.updates;
