@@ -22,6 +22,9 @@ pub struct RootKey {
     pub publish_time_ns: i64,
     /// When another key took its place, ns since 1970; 0 before that, and if an earlier release has retired it.
     pub retire_time_ns: i64,
+    /// It had been removed, and a restore has brought it back for the backup's variables. What it signs is not believed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_decrypts: bool,
     pub create_index: u64,
     pub modify_index: u64,
 }

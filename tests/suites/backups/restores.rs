@@ -189,6 +189,24 @@ async fn a_restore_gives_no_access_back_unless_it_is_asked_to() {
 }
 
 #[tokio::test]
+async fn a_removed_root_key_comes_back_only_to_decrypt() {
+    let site = Site::start(0).await;
+    save(&site).await;
+    site.prints("var put db password=swordfish", 0, "").await;
+    let stolen = site.get("/.well-known/jwks.json").await["keys"][0]["kid"].as_str().unwrap().to_owned();
+    site.prints("operator snapshot save -key-file key with-variable", 0, "").await;
+    site.prints("var purge db", 0, "").await;
+    site.prints("operator root keyring rotate -now", 0, "").await;
+    site.prints(&format!("operator root keyring remove {stolen}"), 0, "").await;
+
+    for (flag, is_believed) in [("", false), ("", false), ("-restore-access ", true)] {
+        site.prints(&format!("operator snapshot restore {flag}-key-file key with-variable"), 0, "").await;
+        site.prints("var get -item password db", 0, "swordfish").await;
+        assert_eq!(site.get("/.well-known/jwks.json").await.to_string().contains(&stolen), is_believed);
+    }
+}
+
+#[tokio::test]
 async fn a_job_that_runs_on_keeps_its_variables_and_a_restore_can_be_undone() {
     let mut site = Site::start(0).await;
     site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;

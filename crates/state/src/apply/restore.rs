@@ -98,7 +98,7 @@ impl Tx<'_> {
         self.index = index;
         self.replaced = true;
         self.dirty.clear();
-        self.keep_root_keys(keys);
+        self.keep_root_keys(keys, kept);
         self.keep_membership(&replaced, saved_index);
         self.ensure_built_ins();
         self.keep_of_present(&replaced, kept);
@@ -131,11 +131,14 @@ impl Tx<'_> {
 
     /// Keeps the cluster's existing keys and its active key, because the servers may lack the secrets of the snapshot's
     /// keys.
-    fn keep_root_keys(&mut self, own: Vec<Arc<RootKey>>) {
+    fn keep_root_keys(&mut self, own: Vec<Arc<RootKey>>, kept: &Kept) {
         if own.iter().any(|key| key.active) {
             let saved: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
             for key in &saved {
-                let retired = self.retired(key);
+                let mut retired = self.retired(key);
+                // An operator removes a key that was stolen, and a thief can sign any identity with it.
+                retired.only_decrypts |=
+                    kept.access && !own.iter().any(|own| own.id == key.id && !own.only_decrypts);
                 self.state.root_keys.by_id.insert(key.id.clone(), Arc::new(retired));
             }
         }

@@ -1,6 +1,7 @@
-//! Which root keys must stay in the keyring.
+//! Which root keys are believed, and which must stay in the keyring.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use model::{Allocation, RootKey};
 use sorting::Inserted;
@@ -9,6 +10,11 @@ use crate::State;
 use crate::rules::Rule;
 
 impl State {
+    /// The keys whose signatures count.
+    pub fn trusted_root_keys(&self) -> impl Iterator<Item = &Arc<RootKey>> {
+        self.root_keys().filter(|key| !key.only_decrypts)
+    }
+
     /// The ids of the keys that are active or prepublished, that have encrypted something stored, or that may have
     /// signed an identity which a task holds at `now_ns`. It walks all variables and allocations.
     pub fn needed_root_keys(&self, now_ns: i64) -> BTreeSet<String> {

@@ -103,7 +103,7 @@ impl Access<'_> {
         if signature.expires.is_some_and(|expires| expires <= self.now_seconds()) {
             return Err(Denial::Invalid("the signed token has expired"));
         }
-        state.root_keys().find(|key| key.id == signature.key_id).map(drop).ok_or(NO_KEY)
+        state.trusted_root_keys().find(|key| key.id == signature.key_id).map(drop).ok_or(NO_KEY)
     }
 }
 

@@ -64,7 +64,7 @@ impl Access<'_> {
         };
         loop {
             let seen = self.app.state().table_index(Table::RootKeys);
-            if !self.app.state().root_keys().any(|key| key.id == id) {
+            if !self.app.state().trusted_root_keys().any(|key| key.id == id) {
                 return;
             }
             self.app
@@ -105,7 +105,7 @@ impl Access<'_> {
     ) -> Result<(Arc<Signature>, Claims), Denial> {
         let jwt = Jwt::parse(secret).ok_or(MALFORMED)?;
         let key_id = jwt.key_id().ok_or(Denial::Invalid("missing key ID header"))?;
-        let key = state.root_keys().find(|key| key.id == key_id).ok_or(NO_KEY)?;
+        let key = state.trusted_root_keys().find(|key| key.id == key_id).ok_or(NO_KEY)?;
         let key = DecodingKey::from_rsa_raw_components(&key.modulus, &key.exponent);
         let claims = jwt.verify(&key).ok_or(Denial::Invalid("the signature is wrong"))?;
         if claims.time("nbf").is_some_and(|start| start > self.now_seconds() + CLOCK_SKEW) {

@@ -93,7 +93,7 @@ pub(crate) async fn jwks(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             modulus: URL_SAFE_NO_PAD.encode(&key.modulus),
             purpose: "sig".to_owned(),
         };
-        let keys: Vec<Jwk> = state.root_keys().map(key).collect();
+        let keys: Vec<Jwk> = state.trusted_root_keys().map(key).collect();
         if keys.is_empty() {
             let value = Err(ApiError::Internal("no signing key yet".to_owned()));
             return Found::of(value);

@@ -66,7 +66,7 @@ impl Backups<'_> {
     pub fn root_keys_after_restore(self) -> Option<RootKeyIds> {
         let state = self.app.state();
         (state.restored_index() > 0)
-            .then(|| RootKeyIds { ids: state.root_keys().map(|key| key.id.clone()).collect() })
+            .then(|| RootKeyIds { ids: state.trusted_root_keys().map(|key| key.id.clone()).collect() })
     }
 
     /// # Errors

@@ -46,7 +46,7 @@ impl Cookie {
     /// The value of a sealed cookie; `None` if it is missing, altered or from another cluster.
     pub(super) async fn open(&self, app: &HttpApp, request: &Request) -> Option<String> {
         let (key_id, sealed) = self.get(request)?.split_once('.')?;
-        app.state().root_keys().find(|key| key.id == key_id)?;
+        app.state().trusted_root_keys().find(|key| key.id == key_id)?;
         let sealed = BASE64_URL_SAFE_NO_PAD.decode(sealed).ok()?;
         String::from_utf8(app.keys().key(key_id).await?.open(&sealed, self.name.as_bytes())?).ok()
     }
