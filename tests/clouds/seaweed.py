@@ -42,6 +42,7 @@ server {{
   snapshot_schedule {{
     interval = "2s"
     retain   = 2
+    retain_days = 0
     s3 {{ bucket = "locked"  prefix = "east"  endpoint = "http://store.test:8333"  bucket_in_host = true }}
   }}
 }}

@@ -14,8 +14,10 @@ pub struct SnapshotSchedule {
     /// Time between two backups, at least a second. Default: `"1h"`.
     #[serde(with = "duration")]
     pub interval: Duration,
-    /// How many of this cluster's backups stay, at least 1. Default: `24`.
+    /// How many of this cluster's newest backups stay, at least 1. Default: `24`.
     pub retain: u32,
+    /// For how many days, in UTC, the last backup of a day stays too. Default: `7`.
+    pub retain_days: u32,
     /// The directory of the backups, which the server makes. Give either this or `s3`.
     pub path: String,
     /// The [bucket](clouds.md#backups) of the backups, in place of `path`.
@@ -47,7 +49,13 @@ pub struct BackupBucket {
 
 impl Default for SnapshotSchedule {
     fn default() -> Self {
-        SnapshotSchedule { interval: Duration::from_hours(1), retain: 24, path: String::new(), s3: None }
+        SnapshotSchedule {
+            interval: Duration::from_hours(1),
+            retain: 24,
+            retain_days: 7,
+            path: String::new(),
+            s3: None,
+        }
     }
 }
 

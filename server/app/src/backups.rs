@@ -9,4 +9,4 @@ pub mod restore;
 
 pub use directory::Directory;
 pub use names::Names;
-pub use place::Place;
+pub use place::{Place, Retention};

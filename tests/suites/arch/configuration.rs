@@ -27,6 +27,7 @@ fn every_key_is_read_or_named_at_the_start() {
         "client-agent/src",
         "server/app/src/metrics",
         "server/app/src/leader/autoscaler",
+        "server/app/src/leader/backups.rs",
         "server/app/src/leader/replication.rs",
         "server/app/src/leader/notifications",
         "server/app/src/access/identities",

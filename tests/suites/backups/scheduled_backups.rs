@@ -16,7 +16,7 @@ async fn start(servers: usize, dir: &Path, interval: &str) -> Cluster {
     let (key, path) = (dir.join("key"), dir.join("backups"));
     fs::write(&key, "k".repeat(40)).unwrap();
     let server_lines = format!(
-        "snapshot_key_file = {key:?}\nsnapshot_schedule {{\ninterval = {interval:?}\nretain = 2\npath = {path:?}\n}}\n"
+        "snapshot_key_file = {key:?}\nsnapshot_schedule {{\ninterval = {interval:?}\nretain = 2\nretain_days = 0\npath = {path:?}\n}}\n"
     );
     let setup = Setup { server_lines, ..Setup::default() };
     Cluster::start_with(bin(), &std::env::temp_dir(), servers, 0, &setup).await.unwrap()

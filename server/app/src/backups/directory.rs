@@ -7,7 +7,7 @@ use std::{fmt, io};
 
 use snapshot_file::SavedSnapshot;
 
-use super::{Names, Place};
+use super::{Names, Place, Retention};
 
 /// Follows the name of a file that is still being written.
 const PARTIAL: &str = ".partial";
@@ -45,7 +45,7 @@ impl Place for Directory {
     }
 
     /// Also deletes what interrupted writes have left.
-    fn delete_old(&self, written_ns: i64, retain: usize) -> io::Result<()> {
+    fn delete_old(&self, written_ns: i64, retain: Retention) -> io::Result<()> {
         let listed = self.list()?;
         let is_partial =
             |name: &&String| name.strip_suffix(PARTIAL).and_then(|stem| self.names.time_of(stem)).is_some();

@@ -4,7 +4,10 @@
 use sha2::{Digest, Sha256};
 use sorting::SliceOrder;
 
+use super::place::Retention;
+
 pub(crate) const PREFIX: &str = "drover-";
+const DAY_NS: i64 = 86_400_000_000_000;
 
 /// The names of one cluster's backups.
 #[derive(Clone)]
@@ -35,18 +38,23 @@ impl Names {
         listed.iter().filter_map(|name| self.time_of(name)).filter(|at_ns| *at_ns <= now_ns).max()
     }
 
-    /// The backups to delete, so that the one of `written_ns` and the newest others stay, `retain` in all.
+    /// The backups to delete. The one of `written_ns` counts among the newest.
     pub(crate) fn surplus<'a>(
         &self,
         listed: &'a [String],
         written_ns: i64,
-        retain: usize,
+        retain: Retention,
     ) -> Vec<&'a String> {
         let written = self.at(written_ns);
         let mut others: Vec<_> =
             listed.iter().filter(|name| self.time_of(name).is_some() && **name != written).collect();
         others.order();
-        others.truncate(others.len().saturating_sub(retain.saturating_sub(1)));
+        let day_of = |name: &str| self.time_of(name).unwrap_or(0) / DAY_NS;
+        let kept_days = written_ns / DAY_NS - i64::from(retain.days)..written_ns / DAY_NS;
+        let by_day = others.chunk_by(|one, next| day_of(one) == day_of(next)).filter_map(<[_]>::last);
+        let daily = Vec::from_iter(by_day.copied().filter(|last| kept_days.contains(&day_of(last))));
+        others.truncate(others.len().saturating_sub(retain.newest.saturating_sub(1)));
+        others.retain(|name| !daily.contains(name));
         others
     }
 }

@@ -12,6 +12,14 @@ pub trait Place: fmt::Display + Send + Sync {
     /// Writes a backup, which gets its name only once it is whole. Returns its path or URL.
     fn write(&self, saved: &mut SavedSnapshot, at_ns: i64) -> io::Result<String>;
 
-    /// Keeps the backup of `written_ns` and the newest others, `retain` in all.
-    fn delete_old(&self, written_ns: i64, retain: usize) -> io::Result<()>;
+    /// Keeps the backup of `written_ns`, and those that `retain` names.
+    fn delete_old(&self, written_ns: i64, retain: Retention) -> io::Result<()>;
+}
+
+/// Which backups stay.
+#[derive(Debug, Clone, Copy)]
+pub struct Retention {
+    pub newest: usize,
+    /// The last of each of so many days before today stays too, because a loss may be noticed only after a weekend.
+    pub days: u32,
 }

@@ -12,7 +12,7 @@ use config::SnapshotSchedule;
 use tokio::time::Instant;
 
 use crate::App;
-use crate::backups::{Directory, Names, Place};
+use crate::backups::{Directory, Names, Place, Retention};
 use bucket::Bucket;
 
 /// The longest wait before a failed backup is tried again.
@@ -92,7 +92,8 @@ async fn back_up(
 ) -> Result<String, BackupError> {
     let key = app.keys().snapshot_key().await.map_err(|error| BackupError::Key(error.text()))?;
     let (mut saved, _) = app.backups().save_backup(None, key).await.map_err(BackupError::Save)?;
-    let (place, retain) = (Arc::clone(place), schedule.retain as usize);
+    let (place, retain) =
+        (Arc::clone(place), Retention { newest: schedule.retain as usize, days: schedule.retain_days });
     let app = Arc::clone(app);
     let written = runtime::task::spawn_blocking(move || {
         let file =

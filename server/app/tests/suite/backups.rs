@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use app::backups::{Directory, Names, Place};
+use app::backups::{Directory, Names, Place, Retention};
 use snapshot_file::SavedSnapshot;
 
 #[test]
@@ -25,8 +25,21 @@ fn only_this_clusters_old_files_are_deleted() {
     let [_, _, newest, after_a_step_back] = [2, 3, 9, 1].map(|second| write(&own, second));
     assert!(own.names.at(at(1)).starts_with("drover-20270115T080001.050Z-"));
     assert_eq!(own.newest_until(at(5)), Some(at(3)));
-    own.delete_old(at(1), 2).unwrap();
+    own.delete_old(at(1), Retention { newest: 2, days: 7 }).unwrap();
     kept.extend([newest, after_a_step_back]);
     assert!(kept.iter().all(|path| path.exists()));
     assert_eq!(fs::read_dir(&path).unwrap().count(), kept.len());
+}
+
+#[test]
+fn the_last_backup_of_each_recent_day_stays() {
+    let dir = tempfile::tempdir().unwrap();
+    let directory = Directory { path: dir.path().to_owned(), names: Names::of("own") };
+    let at = |hour: i64| (20_000 * 24 + hour) * 3_600_000_000_000;
+    for hour in 0..=100 {
+        fs::write(dir.path().join(directory.names.at(at(hour))), "").unwrap();
+        directory.delete_old(at(hour), Retention { newest: 3, days: 2 }).unwrap();
+    }
+    let kept = (0..=100).filter(|hour| dir.path().join(directory.names.at(at(*hour))).exists());
+    assert_eq!(Vec::from_iter(kept), [71, 95, 98, 99, 100]);
 }

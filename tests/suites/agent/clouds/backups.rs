@@ -54,8 +54,9 @@ fn backups_outlast_a_refusal_and_only_the_clusters_newest_stay_in_the_bucket() {
                 "bucket = \"vault\"  prefix = \"east\"  region = \"north-1\"  endpoint = \"http://{}\"",
                 cloud.address
             );
-            let schedule =
-                format!("snapshot_schedule {{ interval = {interval:?}  retain = 2  s3 {{ {s3} }} }}");
+            let schedule = format!(
+                "snapshot_schedule {{ interval = {interval:?}  retain = 2  retain_days = 0  s3 {{ {s3} }} }}"
+            );
             format!("server {{ enabled = true  bootstrap_expect = 1  {schedule} }}")
         };
         let mut server = start(&cloud, 2, &data.path().join("a"), &config("1s"));

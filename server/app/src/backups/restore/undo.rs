@@ -6,7 +6,7 @@ use snapshot_file::SnapshotKey;
 use state::State;
 
 use crate::Backups;
-use crate::backups::{Directory, Names, Place};
+use crate::backups::{Directory, Names, Place, Retention};
 
 /// In the server's data directory.
 const DIRECTORY: &str = "before-restore";
@@ -25,7 +25,7 @@ impl Backups<'_> {
         };
         let written = runtime::task::spawn_blocking(move || {
             let file = directory.write(&mut saved, now_ns)?;
-            directory.delete_old(now_ns, FILES_MAX).map(|()| file)
+            directory.delete_old(now_ns, Retention { newest: FILES_MAX, days: 0 }).map(|()| file)
         });
         written.await.map_err(io::Error::other)?
     }

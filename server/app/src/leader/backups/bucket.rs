@@ -7,7 +7,7 @@ use config::SnapshotSchedule;
 use snapshot_file::SavedSnapshot;
 
 use crate::backups::names::PREFIX;
-use crate::backups::{Names, Place};
+use crate::backups::{Names, Place, Retention};
 
 pub(super) struct Bucket {
     name: String,
@@ -72,7 +72,7 @@ impl Place for Bucket {
     }
 
     /// It stops at the first failure, because each further attempt could wait for its own timeout.
-    fn delete_old(&self, written_ns: i64, retain: usize) -> io::Result<()> {
+    fn delete_old(&self, written_ns: i64, retain: Retention) -> io::Result<()> {
         let bucket = self.open()?;
         let listed = self.list(&bucket)?;
         let mut surplus = self.names.surplus(&listed, written_ns, retain).into_iter();
