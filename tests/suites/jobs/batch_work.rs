@@ -26,7 +26,9 @@ async fn work_that_a_drain_has_ended_is_undone_even_if_other_nodes_have_done_the
     site.on_node(1, "drain", json!({ "DrainSpec": { "Deadline": -1 } })).await;
     for (job, count) in [("once", 1), ("each", 2)] {
         site.until(job, "its end", |job| job.count("complete") == count).await;
+        site.prints("operator attention", 2, &format!("A drain of client1 has ended {job}.g[0]")).await;
         is_undone(&site, job, "A drain of client1 has ended").await;
+        site.prints(&format!("job acknowledge {job}"), 0, "").await;
     }
 }
 

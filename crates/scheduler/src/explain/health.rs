@@ -9,7 +9,7 @@ use sorting::Inserted;
 use state::{JobSummary, State};
 
 use super::current::may_be_worst;
-use super::outcome::is_overcome;
+use super::outcome::{has_work_cut_off, is_overcome};
 use super::{
     Notice, awaits_promotion, current, is_broken, may_stall, paced, runs_everywhere, sort_living_first,
     volume_waits, worst,
@@ -115,7 +115,7 @@ impl Health {
         } else if starting == 0 && runs_everywhere(job) && failed_placement(state, job).is_some() {
             Health::Needs(ConditionKind::Unplaced)
         } else if job.status == JobStatus::Dead && job.kind != model::JobType::Service {
-            Health::Complete
+            if has_work_cut_off(state, job) { Health::Needs(ConditionKind::Failed) } else { Health::Complete }
         } else {
             Health::Pending
         }

@@ -69,7 +69,7 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
 }
 
 /// Names batch work that has ended before it was done, and gets no further attempt.
-fn undone_work(state: &State, job: &Job) -> Option<String> {
+pub(super) fn undone_work(state: &State, job: &Job) -> Option<String> {
     let work = state.batch_work(job);
     if work.is_empty() && (&job.kind, job.status) == (&JobType::Sysbatch, JobStatus::Dead) {
         return Some("The job has found no node to run on.".to_owned());
@@ -130,4 +130,13 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
     own.order_by_key(|alloc| (Reverse(alloc.create_index), alloc.index()));
     let places = OnceCell::new();
     Some((deployment, own.into_iter().filter_map(|alloc| Failure::among(state, alloc, &places)).collect()))
+}
+
+/// True if a drain has ended work of this version, which nothing does again. The allocation shows `complete` all the same.
+pub(super) fn has_work_cut_off(state: &State, job: &Job) -> bool {
+    state.allocs_of_job(&job.key()).any(|alloc| alloc.is_cut_off_by_drain())
+        && state
+            .batch_work(job)
+            .iter()
+            .any(|(alloc, work)| *work == Work::Undone && alloc.is_cut_off_by_drain())
 }

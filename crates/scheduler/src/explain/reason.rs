@@ -32,7 +32,7 @@ pub(super) fn of_evident(state: &State, job: &Job, kind: ConditionKind) -> Strin
         ConditionKind::DeploymentFailed | ConditionKind::Paused | ConditionKind::NeedsPromotion => {
             deployment_wait(state, job).into_iter().chain(failure()).collect()
         }
-        _ => failure().into_iter().collect(),
+        _ => failure().or_else(|| super::outcome::undone_work(state, job)).into_iter().collect(),
     };
     sentences.join(" ")
 }
