@@ -90,6 +90,7 @@ mod task {
     pub(crate) mod template_changes;
     pub(crate) mod template_data;
     pub(crate) mod templates;
+    pub(crate) mod unkept_files;
     pub(crate) mod vault_token;
     pub(crate) mod volumes;
     pub(crate) mod warnings;

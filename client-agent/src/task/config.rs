@@ -123,6 +123,7 @@ pub(crate) fn task_config_within(
     TaskConfig {
         label: format!("{}/{}", alloc.id, task.name),
         owner: owner(alloc, node),
+        predecessor: alloc.previous_allocation,
         task: task.name.clone(),
         generation: *generation,
         started_at_ns: *started_at_ns,

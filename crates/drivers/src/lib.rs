@@ -66,6 +66,8 @@ pub struct TaskConfig {
     /// `<alloc id>/<task>`, from which cgroup names are derived.
     pub label: String,
     pub owner: Owner,
+    /// The allocation that this one replaces; nil if there is none.
+    pub predecessor: AllocId,
     /// Name of the task.
     pub task: String,
     /// Counts the task's starts, from 1. A driver starts each generation at most once.
@@ -242,6 +244,14 @@ pub trait TaskHandle: Send + Sync {
     /// How many of its processes the OOM killer has killed since this start; 0 once the task has ended.
     fn oom_kills(&self) -> u64 {
         0
+    }
+    /// The paths that the task's image declares as volumes, and whose files go with the allocation.
+    fn unkept_paths(&self) -> BoxFuture<'_, Vec<String>> {
+        async { Vec::new() }.boxed()
+    }
+    /// True if one of those has a regular file that has changed since this time, ns since 1970.
+    fn has_new_file<'a>(&'a self, _path: &'a str, _since_ns: i64) -> BoxFuture<'a, bool> {
+        async { false }.boxed()
     }
     /// `None` if the driver has given the task no address of its own.
     fn address(&self) -> Option<TaskAddress> {

@@ -57,7 +57,7 @@ pub use connect::Connect;
 pub use constraint::{Constraint, Operand};
 pub use data::{Data, Store};
 pub use device::{Numa, RequestedDevice};
-pub use directories::Directory;
+pub use directories::{CACHE_KEY, Directory};
 pub use disconnect::Disconnect;
 pub use extra_claims::ExtraClaims;
 pub use group::{

@@ -10,7 +10,8 @@ use crate::setups::agent::{Done, eventually};
 use crate::setups::cluster::allocs;
 use crate::setups::site::Site;
 
-/// The job `db` with its volume at `/data`. Its image declares `/data/db`, which has the file `seed`, and `/other`.
+/// The job `db` with its volume at `/data`. Its image declares `/data/db` and `/other`, each with the file `seed`,
+/// and `/spool`.
 struct Database {
     site: Site,
     image: String,
@@ -23,11 +24,11 @@ fn docker(words: &[&str]) -> Done {
 
 impl Database {
     async fn start(name: &str) -> Option<Database> {
-        let script = r#"root=$(mktemp -d); chmod 755 "$root"; mkdir -p "$root/bin" "$root/data/db" "$root/other"
+        let script = r#"root=$(mktemp -d); chmod 755 "$root"; mkdir -p "$root/bin" "$root/data/db" "$root/other" "$root/spool"
             cp "$("$0")" "$root/bin/busybox"; for name in sh cat sleep; do ln -s busybox "$root/bin/$name"; done
-            echo seed >"$root/data/db/seed"
+            echo seed >"$root/data/db/seed"; echo seed >"$root/other/seed"; touch -d 2020-01-01 "$root/other/seed"
             tar -c --owner 70 --group 70 -C "$root" . |
-                docker import --change 'USER 70' --change 'VOLUME /data/db /other' - "$1"; rm -r "$root""#;
+                docker import --change 'USER 70' --change 'VOLUME /data/db /other /spool' - "$1"; rm -r "$root""#;
         let busybox = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/docker/static-busybox");
         if !can(&format!("docker info && {busybox}")) {
             return None;
@@ -90,6 +91,19 @@ impl Database {
         self.alloc = allocs(&self.site.cluster, "db", "running", 1).await.remove(0);
     }
 
+    fn edit_job(&self, old: &str, new: &str) {
+        let job = std::fs::read_to_string(self.site.file("job.hcl")).unwrap();
+        self.site.write("job.hcl", &job.replacen(old, new, 1));
+    }
+
+    async fn await_attention(&self, is_needed: bool) {
+        let has_it = |[all]: [Value; 1]| match all.to_string().contains("files not kept") == is_needed {
+            true => Ok(()),
+            false => Err(all),
+        };
+        self.site.cluster.watch(0, "the job's condition", ["/v1/operator/attention"], has_it).await;
+    }
+
     async fn await_event(&self, part: &str) {
         let path = format!("/v1/allocation/{}", self.alloc["ID"].as_str().unwrap());
         let has_it = |[alloc]: [Value; 1]| match alloc["TaskStates"].to_string().contains(part) {
@@ -147,6 +161,35 @@ async fn files_below_a_mount_are_in_it_and_other_volumes_last_as_long_as_the_all
     assert!(docker(&["volume", "ls"]).ok().contains(&ended));
     db.site.prints(&format!("operator api /v1/client/allocation/{ended}/gc"), 0, "").await;
     eventually("the removal of its volume", || !docker(&["volume", "ls"]).ok().contains(&ended));
+    db.purge().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn files_in_a_volume_of_the_image_need_attention_until_a_mount_takes_them_over() {
+    let Some(mut db) = Database::start("unkept").await else { return };
+    db.shell("echo 42 >/other/rows");
+    db.await_attention(true).await;
+    db.site.prints("job explain db", 0, "has files in /other").await;
+
+    let mount = "volume_mount {\nvolume = \"other\"\ndestination = \"/other\"\n}\nvolume_mount {";
+    db.edit_job("volume_mount {", mount);
+    db.edit_job("restart {", "volume \"other\" { create = true }\nrestart {");
+    db.update().await;
+    assert_eq!(db.shell("cat /other/rows"), "42\n");
+    db.await_attention(false).await;
+    db.purge().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn files_in_a_volume_of_the_image_need_no_attention_once_they_are_called_scratch() {
+    let Some(mut db) = Database::start("scratch").await else { return };
+    db.shell("echo 42 >/other/rows");
+    db.await_attention(true).await;
+    db.edit_job("restart {", "meta { drover_cache = \"/other\" }\nrestart {");
+    db.update().await;
+    // The agent looks at the paths in their order, so it has passed `/other` when it names `/spool`.
+    db.shell("echo 42 >/other/rows; echo 43 >/spool/rows");
+    db.await_event("has written files to /spool, where").await;
     db.purge().await;
 }
 

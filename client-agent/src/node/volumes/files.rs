@@ -17,7 +17,7 @@ const PAUSE_WHILE_EMPTY: Duration = Duration::from_secs(1);
 const PAUSE_WHILE_FILLED: Duration = Duration::from_secs(10);
 /// The pause is at least this many times as long as a round.
 const IDLE_FACTOR: u32 = 20;
-/// Files that nobody on this node has written count when they have stopped growing for this long. An operator's copy
+/// Files that no task on this node has written count when they have stopped growing for this long. An operator's copy
 /// would otherwise start the member on its first file.
 const QUIET: Duration = Duration::from_secs(5);
 /// A look that takes longer goes on in the background.

@@ -15,7 +15,9 @@ use crate::task::lifecycle::{KillReason, Standing};
 use crate::task::mesh::{Feed, pulse, upstreams};
 use crate::task::vault_token::Token;
 use crate::task::warnings::Warnings;
-use crate::task::{consul_token, event, identities, ingress, schedule, short_names, template_changes};
+use crate::task::{
+    consul_token, event, identities, ingress, schedule, short_names, template_changes, unkept_files,
+};
 
 impl TaskRunner {
     pub(super) async fn running(&mut self) -> Result<(), RunnerCancelled> {
@@ -32,6 +34,7 @@ impl TaskRunner {
         }
         let (warnings, mut warned) = Warnings::channel();
         let (_feeding, mut calls) = (self.feed_proxy(&site, warnings.clone()), upstreams::follow(&site));
+        let mut unkept = unkept_files::follow(&site.alloc, &self.row.state, &handle);
         let mut frozen = pulse::until_frozen(&site);
         let _discovery = (self.follow_short_names(warnings), self.claim_address(&site.network.ip));
         self.host_task = handle.pid().and_then(|pid| self.claim_host_task(Some(pid)));
@@ -68,6 +71,7 @@ impl TaskRunner {
                 Some(event) = calls.next(), if stays => if upstreams::is_news(&event, &self.row.state) {
                     self.note(event).await?;
                 },
+                Some(event) = unkept.next(), if stays => self.note(event).await?,
                 Some(warning) = warned.recv(), if stays => self.note(event::warning(now_ns(), warning)).await?,
                 () = &mut frozen, if stays => self.restart_frozen().await?,
                 health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,

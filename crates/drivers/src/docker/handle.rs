@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 use workdir::TaskDirs;
 
 use super::engine::{End, Engine, explain, pid_of, runs, status, with_retry};
-use super::image_volumes::hidden;
+use super::image_volumes::{hidden, unkept};
 use super::log_copy::{self, Output};
 use super::log_driver::LineEnds;
 use super::stop_note;
@@ -310,6 +310,14 @@ impl TaskHandle for Container {
 
     fn oom_kills(&self) -> u64 {
         self.cgroups().oom_kills()
+    }
+
+    fn unkept_paths(&self) -> BoxFuture<'_, Vec<String>> {
+        unkept::paths(&self.engine, &self.id, self.labels.owner.alloc_id).boxed()
+    }
+
+    fn has_new_file<'a>(&'a self, path: &'a str, since_ns: i64) -> BoxFuture<'a, bool> {
+        unkept::has_new_file(&self.engine, &self.id, path, since_ns).map(Result::unwrap_or_default).boxed()
     }
 
     fn pid(&self) -> Option<i32> {

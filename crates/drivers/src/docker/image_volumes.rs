@@ -5,12 +5,14 @@
 
 mod fill;
 pub(super) mod hidden;
+pub(super) mod unkept;
 
 use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use bollard::models::{HostConfig, ImageInspect, Mount, MountType, MountVolumeOptions};
+use model::AllocId;
 use sorting::Inserted;
 use workdir::{Dir, PinOptions, Pins};
 
@@ -167,7 +169,7 @@ fn is_empty(dir: &Dir) -> bool {
 /// A volume of the engine that lasts through the task's restarts. Its labels let it go with the allocation.
 fn of_allocation(task: &TaskConfig, path: &Path) -> Mount {
     let (alloc, path) = (task.owner.alloc_id.to_string(), path.display().to_string());
-    let name = format!("drover-{alloc}-{}", short_digest(&[&task.task, &path]));
+    let name = volume_name(task.owner.alloc_id, &task.task, &path);
     let labels = [(NODE_ID, task.owner.node_id.to_string()), (ALLOC_ID, alloc), (ROLE, "volume".into())];
     Mount {
         typ: Some(MountType::VOLUME),
@@ -179,6 +181,14 @@ fn of_allocation(task: &TaskConfig, path: &Path) -> Mount {
         }),
         ..Mount::default()
     }
+}
+
+fn volume_name(alloc: AllocId, task: &str, path: &str) -> String {
+    volume_prefix(alloc) + &short_digest(&[task, path])
+}
+
+fn volume_prefix(alloc: AllocId) -> String {
+    format!("drover-{alloc}-")
 }
 
 /// A part of a name that is the same in every release.

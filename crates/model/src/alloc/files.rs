@@ -21,7 +21,7 @@ pub struct Files {
 }
 
 impl Allocation {
-    /// True if it has files in the directory or is to get them, and nobody has given them up.
+    /// True if it has files in the directory or is to get them, and no operator has given them up.
     pub fn has_files_in(&self, directory: &Directory) -> bool {
         let has_files = |files: &Files| files.found.as_ref().unwrap_or(&files.expected).contains(directory);
         self.files.as_deref().is_some_and(has_files) && !self.has_given_up(directory)

@@ -56,6 +56,8 @@ impl TaskEvent {
     pub const OUTPUT_LOST: &str = "output_lost";
     /// The detail of the event which says that a task waits for its predecessor's disk.
     pub const AWAITS_DISK: &str = "awaits_disk";
+    /// The detail that lists, one to a line, the volumes of its image in which a task has files.
+    pub const UNKEPT_PATHS: &str = "unkept_paths";
     /// The detail with the [`crate::ErrorCode`] of an event on which the servers act.
     pub const ERROR_CODE: &str = "error_code";
     /// The detail that is `true` in the event of an exit if the kernel has killed for lack of memory.

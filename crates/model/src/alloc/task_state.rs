@@ -110,6 +110,16 @@ impl TaskState {
         self.events.last().filter(|event| is_pending && event.details.get(TaskEvent::AWAITS_DISK).is_some())
     }
 
+    /// The volumes of its image in which the task has written files, and at which the job mounts nothing.
+    pub fn unkept_paths(&self) -> impl Iterator<Item = &str> {
+        let listed = self.unkept_files().and_then(|event| event.details.get(TaskEvent::UNKEPT_PATHS));
+        listed.into_iter().flat_map(|paths| paths.lines())
+    }
+
+    fn unkept_files(&self) -> Option<&TaskEvent> {
+        self.events.iter().rfind(|event| event.details.get(TaskEvent::UNKEPT_PATHS).is_some())
+    }
+
     /// The event of the kernel's last kill for lack of memory, whether or not that has ended the task.
     pub fn last_oom_kill(&self) -> Option<&TaskEvent> {
         use crate::EventKind::{Driver, Terminated};
@@ -121,13 +131,20 @@ impl TaskState {
     }
 
     /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`]. Those of [`Self::missing_data`],
-    /// [`Self::failing_upstreams`] and [`Self::lost_disk`] stay, and for an hour that of [`Self::last_oom_kill`].
+    /// [`Self::failing_upstreams`], [`Self::lost_disk`] and [`Self::unkept_paths`] stay, and for an hour that of
+    /// [`Self::last_oom_kill`].
     pub fn push(&mut self, event: TaskEvent) {
         let now_ns = event.time_ns;
         self.events.push(event);
         while self.events.len() > TASK_EVENTS_MAX {
             let oom_kill = self.last_oom_kill().filter(|kill| kill.is_within_oom_hour(now_ns));
-            let kept = [self.missing_data(), self.failing_upstreams(), self.lost_disk(), oom_kill];
+            let kept = [
+                self.missing_data(),
+                self.failing_upstreams(),
+                self.lost_disk(),
+                self.unkept_files(),
+                oom_kill,
+            ];
             let oldest = self.events.iter().position(|event| !kept.contains(&Some(event)));
             self.events.remove(oldest.unwrap_or(0));
         }

@@ -125,7 +125,7 @@ kinds! {
         "Mount or repair that disk.";
     #[default]
     Failed = "failed" of [Job] Critical Evident AfterGoodMinute,
-        "An allocation has failed or cannot be reached, and has no replacement.",
+        "An allocation has failed or cannot be reached, or a drain has ended its batch work. It has no replacement.",
         "Read `drover job explain` and the task's logs.";
     Degraded = "degraded" of [Job] Critical Evident AfterGoodMinute,
         "An allocation has failed or cannot be reached, and others run.",
@@ -193,6 +193,9 @@ kinds! {
     DiskLost = "disk not migrated" of [Job] Critical Certain OrAcknowledged,
         "An allocation with `ephemeral_disk.migrate` has started without its predecessor's disk, on which no files were known.",
         "Restore the files, and restart the allocation.";
+    FilesUnkept = "files not kept" of [Job] Critical Certain OrAcknowledged,
+        "A task of a group that keeps data has files in a `VOLUME` of its image, and the job mounts nothing there.",
+        "Mount a volume at that path, or list the path in the group's `meta.drover_cache`.";
     OutOfMemory = "out of memory" of [Job] Critical Certain OrAcknowledged,
         "The kernel has killed a task at its limit of memory within the last hour.",
         "Give the task more memory, or find what uses it up.";

@@ -68,7 +68,7 @@ wire! {
     }
 }
 
-/// Binds an allocation name to a host volume that is sticky or that a protected group writes, so that replacements return to it.
+/// Binds an allocation name to the host volume or the disk that has its data, so that replacements return to it.
 ///
 /// A claim that [is for a job's own volume](VolumeClaim::is_for_own_volume) names no allocation, and outlives the job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]

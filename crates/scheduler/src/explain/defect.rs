@@ -1,6 +1,7 @@
 //! Says whether an allocation that should run does its work, whatever the cause.
 
 use model::condition::ConditionKind;
+use model::job::CACHE_KEY;
 use model::shell::drover;
 use model::{Allocation, ClientStatus, EventKind, TaskEvent, TaskRunState, TaskState};
 use state::State;
@@ -164,6 +165,21 @@ pub(super) fn lost_disk(alloc: &Allocation) -> Option<String> {
     Some(format!(
         "{name} on {node} runs without the data of its predecessor. {why}. Restore the files if you need them; \
          `{restart}` then clears this."
+    ))
+}
+
+/// Says where a task of the allocation has files that go with it.
+pub(super) fn unkept_files(alloc: &Allocation) -> Option<String> {
+    let (task, state) = alloc.task_states.iter().find(|(_, task)| task.unkept_paths().next().is_some())?;
+    let paths = Vec::from_iter(state.unkept_paths());
+    Some(format!(
+        "Task {task:?} of {} on {} has files in {}. Its image declares that as a VOLUME and the job mounts nothing \
+         there, so the next update loses them. Add a volume_mount at that path to keep them. If they are scratch, add \
+         `meta {{ {CACHE_KEY} = {:?} }}` to the group.",
+        alloc.name,
+        alloc.node_name,
+        quoted(&paths.join(" and ")),
+        quoted(&paths.join(",")),
     ))
 }
 

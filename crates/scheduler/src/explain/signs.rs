@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use model::condition::{Clears, ConditionKind, Delay};
 use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, JobType, NodeId, TaskGroup,
+    Allocation, ClientStatus, Deployment, DeploymentStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
+    TaskGroup,
 };
 use state::State;
 
-use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
+use super::defect::{Defect, failing_upstreams, lost_disk, missing_data, unkept_files};
 use super::{Health, history, oom_kills, reason};
 use crate::kind::system::is_successor_forced;
 use crate::places::{Course, Place, Places, Role, Wait};
@@ -128,12 +129,16 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         signs.extend(failing.map(|reason| Sign::new(ConditionKind::UpstreamFails, reason)));
     }
     signs.extend(oom_kills::sign(state, job, &allocs, now_ns));
-    let newest = live().filter_map(|alloc| Some((alloc.create_index, lost_disk(alloc)?))).max();
-    signs.extend(newest.map(|(occurrence, reason)| Sign {
-        patience_ns: 0,
-        occurrence,
-        ..Sign::new(ConditionKind::DiskLost, reason)
-    }));
+    let of_newest = |kind, find: fn(&Allocation) -> Option<String>| {
+        let (occurrence, reason) =
+            live().filter_map(|alloc| Some((alloc.create_index, find(alloc)?))).max()?;
+        Some(Sign { patience_ns: 0, occurrence, ..Sign::new(kind, reason) })
+    };
+    signs.extend(of_newest(ConditionKind::DiskLost, lost_disk));
+    // A server of the previous release cannot store this kind.
+    if state.feature_level() >= FeatureLevel::RELEASE_0_7 {
+        signs.extend(of_newest(ConditionKind::FilesUnkept, unkept_files));
+    }
     Some(signs)
 }
 

@@ -38,9 +38,17 @@ impl Docker {
     ) -> Result<(), FillError> {
         for KeptPath { path, is_empty, is_inner } in kept {
             let mut is_empty = *is_empty;
+            let inherited = match is_empty {
+                true => hidden::hold_for_successor(&self.engine, task, image, path).await?,
+                false => None,
+            };
             for holder in hidden::holders(&self.engine, task, path).await? {
                 self.take_over(holder, container, path, is_empty).await?;
                 is_empty = false;
+            }
+            if let Some(volume) = inherited {
+                // A container that the plugin keeps still has it. Then it goes with its allocation.
+                let _ = self.engine.remove_volume(&volume).await;
             }
             if is_empty && *is_inner {
                 let probe = self.create_probe(task, image).await?;

@@ -1,5 +1,5 @@
 //! Saves the files of a container in which the engine's volume hides a directory of the job's mount. An agent of 0.6.0
-//! starts such containers.
+//! starts such containers. So too with a volume of an allocation, once the job mounts something in its place.
 //!
 //! The engine removes no volume that a container has. So a holder gets it: a container that never starts, and whose name
 //! says for which task and path it is. That task's next container takes the files over.
@@ -12,7 +12,7 @@ use bollard::errors::Error;
 use bollard::models::{ContainerCreateBody, ContainerInspectResponse, HostConfig};
 use bollard::query_parameters::{CreateContainerOptions, ListContainersOptions, RenameContainerOptions};
 
-use super::{Cover, cover_of, declared, short_digest};
+use super::{Cover, cover_of, declared, short_digest, volume_name};
 use crate::docker::engine::{Engine, explain, status};
 use crate::{Owner, TaskConfig};
 
@@ -46,11 +46,13 @@ fn name_prefix(owner: &Owner, task: &str, index: &str, path: &Path) -> String {
     format!("drover_hidden_{}_", short_digest(&words))
 }
 
+fn prefix_of_task(task: &TaskConfig, path: &Path) -> String {
+    name_prefix(&task.owner, &task.task, task.env.get(INDEX_VARIABLE).map_or("", String::as_str), path)
+}
+
 /// The holders of what earlier containers of this task have had at a path.
 pub(super) async fn holders(engine: &Engine, task: &TaskConfig, path: &Path) -> Result<Vec<Holder>, Error> {
-    let index = task.env.get(INDEX_VARIABLE).map_or("", String::as_str);
-    let filters =
-        HashMap::from([("name".to_owned(), vec![name_prefix(&task.owner, &task.task, index, path)])]);
+    let filters = HashMap::from([("name".to_owned(), vec![prefix_of_task(task, path)])]);
     let options = ListContainersOptions { all: true, filters: Some(filters), ..Default::default() };
     let found = engine.client()?.list_containers(Some(options)).await?;
     let names = found.into_iter().filter_map(|container| container.names?.pop());
@@ -78,17 +80,7 @@ pub(in crate::docker) async fn hold(
             continue;
         }
         let name = format!("{}{volume:.12}", name_prefix(owner, task, index, path));
-        let body = ContainerCreateBody {
-            image: ended.image.clone(),
-            entrypoint: Some(vec!["/none".to_owned()]),
-            host_config: Some(HostConfig {
-                binds: Some(vec![format!("{volume}:{}", path.display())]),
-                network_mode: Some("none".to_owned()),
-                ..HostConfig::default()
-            }),
-            ..ContainerCreateBody::default()
-        };
-        while let Err(error) = create(engine, &name, &body).await {
+        while let Err(error) = create(engine, &name, ended.image.clone(), volume, path).await {
             tracing::warn!(task, volume, error = explain(&error), "cannot hold a volume; retrying");
             tokio::time::sleep(RETRY_PAUSE).await;
         }
@@ -102,12 +94,48 @@ pub(in crate::docker) async fn hold(
     }
 }
 
-async fn create(engine: &Engine, name: &str, body: &ContainerCreateBody) -> Result<(), Error> {
+/// Makes a holder for the volume that the task's predecessor on this node has had at `path`, where the job mounted
+/// nothing then. Returns the volume's name, if there is one.
+pub(super) async fn hold_for_successor(
+    engine: &Engine,
+    task: &TaskConfig,
+    image: &str,
+    path: &Path,
+) -> Result<Option<String>, Error> {
+    let volume = volume_name(task.predecessor, &task.task, &path.to_string_lossy());
+    match engine.client()?.inspect_volume(&volume).await {
+        Err(error) if status(&error) == Some(404) => return Ok(None),
+        found => found?,
+    };
+    if holders(engine, task, path).await?.is_empty() {
+        let name = format!("{}{volume:.12}", prefix_of_task(task, path));
+        create(engine, &name, Some(image.to_owned()), &volume, path).await?;
+    }
+    Ok(Some(volume))
+}
+
+async fn create(
+    engine: &Engine,
+    name: &str,
+    image: Option<String>,
+    volume: &str,
+    path: &Path,
+) -> Result<(), Error> {
     match engine.inspect(name).await {
         Err(error) if status(&error) == Some(404) => {}
         // An agent has made it before its restart.
         found => return found.map(drop),
     }
+    let body = ContainerCreateBody {
+        image,
+        entrypoint: Some(vec!["/none".to_owned()]),
+        host_config: Some(HostConfig {
+            binds: Some(vec![format!("{volume}:{}", path.display())]),
+            network_mode: Some("none".to_owned()),
+            ..HostConfig::default()
+        }),
+        ..ContainerCreateBody::default()
+    };
     let options = CreateContainerOptions { name: Some(name.to_owned()), ..Default::default() };
-    engine.client()?.create_container(Some(options), body.clone()).await.map(drop)
+    engine.client()?.create_container(Some(options), body).await.map(drop)
 }
