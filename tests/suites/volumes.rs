@@ -2,6 +2,7 @@
 
 pub(crate) mod csi;
 mod dynamic;
+mod files;
 mod handover;
 mod kept_writers;
 mod of_images;

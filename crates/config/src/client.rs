@@ -73,8 +73,8 @@ pub struct Client {
     /// The longest wait for a task to stop. A longer `kill_timeout` is cut to this.
     #[serde(with = "duration")]
     pub max_kill_timeout: Duration,
-    /// Interval of the collection of ended allocations. It removes their files, oldest first; a `sticky` or `migrate`
-    /// disk stays an hour for its successor.
+    /// Interval of the collection of ended allocations. It removes their files, oldest first, except a `sticky` or
+    /// `migrate` disk that a successor may need.
     #[serde(rename(serialize = "GCInterval"), with = "duration")]
     pub gc_interval: Duration,
     /// Allocations removed at the same time.

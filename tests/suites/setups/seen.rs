@@ -10,6 +10,7 @@ pub(crate) struct Seen {
     pub(crate) allocs: Vec<Alloc>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Alloc {
     pub(crate) id: String,
     pub(crate) name: String,

@@ -80,7 +80,7 @@ shape! {
         "Migrate" migrate: Option<bool>,
         /// The space to reserve, in MiB. Tasks that write more get an event and are not stopped.
         "SizeMB" size_mb: Option<i64>,
-        /// If true, a replacement prefers the node of its predecessor and gets its data there.
+        /// If true, a replacement gets the files of its predecessor, and waits for that node if there are any.
         "Sticky" sticky: Option<bool>,
     }
     /// The network that a group asks for.
