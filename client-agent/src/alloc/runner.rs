@@ -2,11 +2,13 @@
 //!
 //! While the disk works, it reports only flushed state. It keeps the allocation's record for as long as the servers list it.
 
+mod commands;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{AllocId, AllocUpdate, Allocation, ClientStatus};
+use model::{AllocId, AllocUpdate, Allocation};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 use workdir::AllocDir;
@@ -44,8 +46,6 @@ use crate::task::runner::{Control, Report, TaskRunner};
 const QUEUE_MAX: usize = 64;
 /// Longest sleep between two steps.
 const SLEEP_MAX: Duration = Duration::from_secs(3600);
-/// How long a restart waits for the drivers to find their tasks. A stop waits behind it.
-const RECOVERY_LIMIT: Duration = Duration::from_secs(5);
 
 /// What is known about an allocation when its runner begins.
 #[derive(Default)]
@@ -379,75 +379,6 @@ impl AllocRunner {
             && self.predecessors.all_ended()
             && !waits_for_disk
             && self.setup.ready(&self.context, &self.record, &self.network.turns, !self.tasks.any_started())
-    }
-
-    /// Errors from sending a reply are ignored: the requester may have disconnected.
-    async fn handle(&mut self, command: AllocCommand) {
-        // A stop does not say whether the allocation has ended already, but the update that follows it does.
-        let confirms = matches!(command, AllocCommand::Update(_) | AllocCommand::Forget);
-        match command {
-            AllocCommand::Update(alloc) => {
-                // While this agent was refused, another machine may have reported on the allocation.
-                if alloc.client_status == ClientStatus::Unknown || !self.record.is_confirmed() {
-                    self.status.force_resend();
-                }
-                let is_readdressed = alloc.resources.ports != self.record.alloc().resources.ports;
-                self.setup.follow_servers(&self.record.alloc(), &alloc);
-                self.record.update(alloc).await;
-                // A new version may let the two groups share their data.
-                if self.predecessors.awaits_other_group() {
-                    let (alloc, node) = (self.record.alloc(), self.context.tasks.node.now());
-                    self.predecessors =
-                        Predecessors::of(&alloc, &self.record.row().line, &self.context.registry, &node);
-                }
-                self.network.follow_mesh(&self.record.alloc()).await;
-                if is_readdressed && !self.ends() {
-                    self.network.readdress(self.record.alloc());
-                }
-            }
-            AllocCommand::Doubt => self.record.doubt().await,
-            AllocCommand::Stop { no_shutdown_delay } => self.record.stop(no_shutdown_delay).await,
-            AllocCommand::Forget => self.record.mark_for_removal().await,
-            AllocCommand::Signal { task, signal, reply } => {
-                let _ = reply.send(self.tasks.signal(task.as_deref(), signal));
-            }
-            AllocCommand::Restart { task, why, failure, reply } => {
-                let _ = reply.send(self.before_restart(failure).await.and_then(|()| match task {
-                    Some(task) => self.tasks.restart(&task, why, failure),
-                    None => self.tasks.restart_group(&why, failure, false, self.ends()),
-                }));
-            }
-            AllocCommand::RestartAll { why, reply } => {
-                let ready = self.before_restart(false).await;
-                let _ =
-                    reply.send(ready.and_then(|()| self.tasks.restart_group(&why, false, true, self.ends())));
-            }
-            AllocCommand::NoteTask { task, event } => _ = self.tasks.add_event(&task, event),
-            AllocCommand::Note(event) => self.tasks.broadcast(&Control::Note(event)),
-            AllocCommand::Collect(reply) => {
-                let _ = reply.send(self.collect().await);
-            }
-            AllocCommand::Shutdown(done) => {
-                self.shutdown = Some(done);
-                self.tasks.broadcast(&Control::Kill(KillReason::Shutdown));
-            }
-        }
-        if confirms && !self.halt.has_begun() {
-            self.record.confirm();
-        }
-    }
-
-    /// Waits until a new agent knows which tasks run, because a restart chooses by that. Refuses an operator's restart
-    /// on a full disk: no task could start again, and the next agent would take the ordered exit for the task's own.
-    async fn before_restart(&mut self, failure: bool) -> Result<(), String> {
-        let recovered = async { while !self.tasks.are_recovered() && self.tasks.receive_reports().await {} };
-        if tokio::time::timeout(RECOVERY_LIMIT, recovered).await.is_err() {
-            return Err("the agent does not know yet which tasks run".to_owned());
-        }
-        match self.context.tasks.node.now().faults.cannot_write() {
-            Some(why) if !failure => Err(format!("no task can start now: {why}")),
-            _ => Ok(()),
-        }
     }
 
     fn finish_setup(&mut self, result: Result<Prepared, Unprepared>) {
