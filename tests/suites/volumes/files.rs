@@ -9,11 +9,13 @@ use crate::setups::job_file::{JobFile, block, likes, service, update};
 use crate::setups::seen::{Alloc, text};
 use crate::setups::site::Site;
 
-/// Two nodes that have a host volume `data` each, in the directories `of-client1` and `of-client2`.
+/// Two nodes that have a host volume `data` each, in the directories `of-client1` and `of-client2`. Each has the
+/// placeholder that a tool for provisioning may leave.
 async fn two_nodes() -> Site {
     let mut site = Site::watchful(0).await;
     for directory in ["of-client1", "of-client2"] {
         fs::create_dir(site.file(directory)).unwrap();
+        site.write(&format!("{directory}/.keep"), "");
         site.add_node(&block("host_volume \"data\"", &format!("path = {:?}", site.file(directory)))).await;
     }
     site
@@ -160,6 +162,26 @@ async fn a_sticky_disk_outlasts_a_stop_and_the_collections_but_not_a_purge() {
     site.prints("job stop -purge db", 0, "").await;
     run_as_sticky(&site, &job).await;
     await_rows(&site, "db", &["1", "2", "1"]).await;
+}
+
+#[tokio::test]
+async fn a_stopped_job_keeps_its_disk_through_the_restore_of_a_backup_that_lacks_it() {
+    let mut site = Site::start(2).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    run_as_sticky(&site, &on_disk(&site, "db")).await;
+    site.prints("job stop db", 0, "").await;
+    site.until("db", "its end", |seen| seen.count("complete") == 1).await;
+    site.prints("operator snapshot restore -dry-run -no-key backup", 0, "(stopped); it has data").await;
+    site.prints("operator snapshot restore -no-key backup", 0, "").await;
+    eventually("the nodes' reports", || async {
+        site.get("/v1/operator/snapshot/status").await["Waiting"] == false
+    })
+    .await;
+    site.cluster.restart_with(0, "").await.unwrap();
+    site.cluster.leader().await.unwrap();
+    site.prints("system gc", 0, "").await;
+    site.prints("job start db", 0, "").await;
+    await_rows(&site, "db", &["1", "2"]).await;
 }
 
 #[tokio::test]

@@ -127,10 +127,13 @@ fn is_watched(node: &Node, name: &str) -> bool {
         && node.dynamic_volumes.get(name).is_none_or(|volume| volume.job_id.is_empty())
 }
 
-/// A volume can also be a single file, or a socket. This blocks while the disk hangs.
+/// A placeholder such as `.keep` does not count. A volume can also be a single file, or a socket. This blocks while the disk hangs.
 pub(super) fn has_files(path: &Path) -> bool {
+    let is_placeholder = |path: &Path, metadata: &fs::Metadata| {
+        metadata.len() == 0 && path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+    };
     match Dir::open_trusted(path) {
-        Ok(dir) => dir.has_files(Path::new(""), |_, _| true),
+        Ok(dir) => dir.has_files(Path::new(""), |path, metadata| !is_placeholder(path, metadata)),
         Err(_) => fs::metadata(path).is_ok_and(|metadata| metadata.is_file()),
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::id::Seed;
-use model::{Namespace, RootKey};
+use model::{Allocation, Job, JobKey, Namespace, RootKey};
 
 use super::Tx;
 use crate::Rule;
@@ -115,17 +115,39 @@ impl Tx<'_> {
             self.state.mesh = replaced.mesh.clone();
             self.state.cluster.sentinel_policies = replaced.cluster.sentinel_policies.clone();
         }
+        for key in &kept.stopped_jobs {
+            self.keep_stopped_job(replaced, key);
+        }
         for namespace in &kept.new_variables_in {
             for variable in replaced.variables_with_prefix(Some(namespace), "") {
-                if !self.state.has_namespace(namespace) {
-                    // Only a namespace with a quota can be refused.
-                    let _ =
-                        self.put_namespace(&Namespace { name: namespace.clone(), ..Namespace::default() });
-                }
+                self.ensure_namespace(namespace);
                 if self.state.variable(namespace, &variable.path).is_none() {
                     self.state.variables.put(variable.clone());
                 }
             }
+        }
+    }
+
+    fn keep_stopped_job(&mut self, replaced: &State, key: &JobKey) {
+        // One that has started since the leader chose it is taken over from its nodes.
+        let Some(job) = replaced.job(key).filter(|job| job.stop && self.state.job(key).is_none()) else {
+            return;
+        };
+        self.ensure_namespace(&job.namespace);
+        self.put_job(Job::clone(job));
+        self.sync_summary_groups(key);
+        self.keep_submission(key, replaced.job_submission(key, job.version).map(|source| &**source));
+        for alloc in replaced.allocs_of_job(key).filter(|alloc| alloc.job_create_index == job.create_index) {
+            self.state.jobs.put_version(key, Arc::clone(&alloc.job));
+            self.put_alloc(Allocation::clone(alloc), false);
+        }
+    }
+
+    /// Makes a namespace that the backup lacks, without its rules.
+    pub(super) fn ensure_namespace(&mut self, name: &str) {
+        if !self.state.has_namespace(name) {
+            // Only a namespace with a quota can be refused.
+            let _ = self.put_namespace(&Namespace { name: name.to_owned(), ..Namespace::default() });
         }
     }
 

@@ -50,6 +50,8 @@ pub struct Kept {
     pub access: bool,
     /// In these namespaces, the variables that the backup lacks.
     pub new_variables_in: BTreeSet<String>,
+    /// These stopped jobs that the backup lacks, with the allocations that say where their files are.
+    pub stopped_jobs: BTreeSet<model::JobKey>,
 }
 
 impl Kept {

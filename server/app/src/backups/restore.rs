@@ -121,7 +121,9 @@ impl Backups<'_> {
             if now.has_level(FeatureLevel::RELEASE_0_7) {
                 // Access has outlasted the earlier restores here, so these servers know it also after an undone backup.
                 kept.access = (knows_since || is_own) && !restores_access;
+                kept.stopped_jobs = report::stopped_jobs_with_files(&now, &saved);
                 kept.new_variables_in = report::namespaces_that_run_on(&now, &saved);
+                kept.new_variables_in.extend(kept.stopped_jobs.iter().map(|key| key.namespace().to_owned()));
             }
             let report = RestoreReport {
                 changes: report::changes(&now, &saved, &kept, knows_since || is_own, now_ns).into(),

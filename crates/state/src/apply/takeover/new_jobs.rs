@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::job::{Cause, Hold, Origin};
 use model::takeover::Found;
-use model::{Evaluation, Job, JobStatus, JobType, Namespace, Trigger};
+use model::{Evaluation, Job, JobStatus, JobType, Trigger};
 
 use crate::apply::Tx;
 
@@ -48,10 +48,7 @@ impl Tx<'_> {
                 ..newest
             },
         };
-        if !self.state.has_namespace(&job.namespace) {
-            // Only a namespace with a quota can be refused.
-            let _ = self.put_namespace(&Namespace { name: job.namespace.clone(), ..Namespace::default() });
-        }
+        self.ensure_namespace(&job.namespace);
         if let Some(parent) = job.parent_key() {
             self.count_child(&parent, None, Some(JobStatus::Pending));
         }

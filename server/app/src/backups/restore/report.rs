@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::snapshot::{Change, Kept, RestoreStatus, Stopped, WaitingJob};
-use model::Job;
 use model::machine::MachineRefusal;
+use model::{Job, JobKey};
 use sorting::Inserted;
 use state::State;
 use state::command::restore::Kept as KeptOfPresent;
 
 const COMES_BACK: &str = "comes back";
 const GOES: &str = "goes";
+const STAYS: &str = "stays";
 
 /// The jobs, tokens, variables, volumes and rules of the mesh that differ from a backup's. `knows_since` says that the
 /// state has the backup's past, so that a token which it lacks was deleted.
@@ -29,7 +30,10 @@ pub(super) fn changes(
             |job: &Job| format!("version {}{}", job.version, if job.stop { " (stopped)" } else { "" });
         let versions = Vec::from_iter(sides.iter().copied().map(version)).join(" -> ");
         let outlook = if change.effect == COMES_BACK { "" } else { taken_over(now, saved, sides[0]) };
-        changes.push(Change { note: versions + outlook, ..change });
+        changes.push(match kept.stopped_jobs.contains(&sides[0].key()) {
+            true => Change { effect: STAYS.to_owned(), note: versions + "; it has data", ..change },
+            false => Change { note: versions + outlook, ..change },
+        });
     }
     let with_access = if kept.access { now } else { saved };
     let tokens = [now, with_access].map(|state| {
@@ -65,6 +69,12 @@ pub(super) fn namespaces_that_run_on(now: &State, saved: &State) -> BTreeSet<Str
     running.map(|(_, job, _)| job.namespace.clone()).inserted()
 }
 
+/// The stopped jobs that the backup lacks, and whose files would be forgotten with them.
+pub(super) fn stopped_jobs_with_files(now: &State, saved: &State) -> BTreeSet<JobKey> {
+    let stopped = now.jobs_with_files().filter(|job| job.stop && saved.job(&job.key()).is_none());
+    stopped.filter(|job| !now.homes(job).needed_allocs().is_empty()).map(Job::key).inserted()
+}
+
 fn of_variables(states: [&State; 2], kept: &KeptOfPresent, knows_since: bool) -> Vec<Change> {
     let variables = states.map(|state| {
         state.variables_with_prefix(None, "").into_iter().map(|one| ((&*one.namespace, &*one.path), &**one))
@@ -74,11 +84,9 @@ fn of_variables(states: [&State; 2], kept: &KeptOfPresent, knows_since: bool) ->
     let news = all.map(|(change, _)| change).filter(|change| knows_since || change.effect != COMES_BACK);
     let told =
         news.map(|change| match change.effect == GOES && kept.new_variables_in.contains(&change.namespace) {
-            true => Change {
-                effect: "stays".to_owned(),
-                note: "a job of its namespace runs on".to_owned(),
-                ..change
-            },
+            true => {
+                Change { effect: STAYS.to_owned(), note: "a job of its namespace stays".to_owned(), ..change }
+            }
             false => change,
         });
     told.collect()
