@@ -11,6 +11,9 @@ use crate::time::Flag;
 shape! {
     /// The version to which a job returns.
     RevertRequest as "JobRevertRequest" {
+        /// `["drops-data"]` lets the job return to a version that lacks a volume or a sticky disk. It works as in a
+        /// registration. Nomad does not have this field.
+        "Accept" accept: Option<Vec<String>> = empty,
         /// If set, the job is reverted only while this is its current version.
         "EnforcePriorVersion" enforce_prior_version: Option<u64>,
         /// The id of the job, as in the path. Required.

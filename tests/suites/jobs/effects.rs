@@ -86,6 +86,12 @@ async fn no_version_starts_without_its_data_unless_the_request_accepts_that() {
         ("own", service("own").with(own("data")), service("own").with(own("renamed")).text(), true),
         ("host", service("host").with(uses("data")), service("host").text(), false),
         (
+            "task",
+            service("task").migrating(),
+            service("task").migrating().text().replace("\"t\"", "\"u\""),
+            false,
+        ),
+        (
             "disk",
             service("disk").migrating(),
             service("disk").migrating().text().replace("\"g\"", "\"h\""),
@@ -105,6 +111,10 @@ async fn no_version_starts_without_its_data_unless_the_request_accepts_that() {
         }
         site.prints("job run -detach -accept=drops-data job.hcl", 0, "successful").await;
         assert_eq!(site.get(&format!("/v1/job/{id}")).await["Version"], 1);
+    }
+    for id in ["own", "task", "disk"] {
+        site.prints(&format!("job revert -detach {id} 0"), 1, "Its warnings:\n* Group").await;
+        site.prints(&format!("job revert -detach -accept=drops-data {id} 0"), 0, "").await;
     }
 }
 

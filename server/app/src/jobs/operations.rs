@@ -6,10 +6,12 @@ use api::job_actions::{RevertRequest, TagRequest};
 use model::alloc::DesiredTransition;
 use model::id::{JobKey, RolloutId};
 use model::job::Cause;
+use model::job::mistake::Effect;
 use model::job::warnings::warnings_text;
 use model::{Allocation, ClientStatus, Job, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
+use super::admission::effects;
 use super::{JobWriteResult, written};
 use crate::Jobs;
 use crate::requests::caller::Caller;
@@ -38,6 +40,9 @@ impl Jobs<'_> {
             self.admit_stored(&job)?;
             super::admission::services::may_take_names(self.app, caller, &job)?;
             super::admission::stopping::may_protect(&self.app.state(), caller, &job)?;
+            let mut losses = effects::losses(&self.app.state(), caller, &job);
+            losses.retain(|mistake| Effect::named(&mistake.name).is_some_and(Effect::loses_data));
+            effects::require_consent(&self.app.state(), &job, &losses, request.accept.as_deref())?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
             job.origin = self.origin(caller, Cause::Revert);
             let failed = self.app.policies().judge_revert(caller, &job).await?;
@@ -46,6 +51,7 @@ impl Jobs<'_> {
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
             let mut warnings =
                 [caller.read_of_jobs(&job.namespace, job.warnings(self.oversubscribes())), failed].concat();
+            warnings.extend(losses.into_iter().map(|mistake| mistake.text));
             let runs_already =
                 |current: &&std::sync::Arc<Job>| current.hold.is_none() && current.same_specification(&job);
             if let Some(present) = self.app.state().job(key).filter(runs_already) {

@@ -18,6 +18,8 @@ flags! {
     struct JobRevert {
         general: General,
         watch: Watch,
+        /// With drops-data, revert even to a version that lacks a volume or a sticky disk of the present one
+        accept: Vec<String> = value("name"),
         /// The job, and its version or the name of a tag.
         arguments: Vec<String> = argument(),
     }
@@ -46,7 +48,9 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
         None => current(&client, &path).await.unwrap_or(u64::MAX),
     };
     let (job_id, previous_release) = (stub.id.clone(), version.is_empty());
-    let body = RevertRequest { job_id, job_version: number, previous_release, ..RevertRequest::default() };
+    let accept = Some(args.accept.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect());
+    let body =
+        RevertRequest { accept, job_id, job_version: number, previous_release, ..RevertRequest::default() };
     match client.put::<_, RegisterResponse>(&format!("{path}/revert"), &[], &body).await {
         Ok((answer, _)) => {
             monitor_or_detach(&client, console, &answer.eval_id, &answer.warnings, args.watch, "").await

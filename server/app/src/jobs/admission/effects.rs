@@ -47,10 +47,10 @@ pub(crate) fn require_consent(
     let (names, texts) =
         (Vec::from_iter(names), refused.iter().map(|mistake| format!("\n* {}", mistake.text)));
     Err(ApiError::BadRequest(format!(
-        "this version can start without its data, so nothing was changed:{}\nIf that is meant, add -accept={}, or \
-         \"Accept\": {names:?} to a request of the API",
-        String::from_iter(texts),
-        names.join(",")
+        "this version can start without its data, so nothing was changed. If that is meant, add -accept={}, or \
+         \"Accept\": {names:?} to a request of the API. Its warnings:{}",
+        names.join(","),
+        String::from_iter(texts)
     )))
 }
 
@@ -156,16 +156,29 @@ fn losses_of(state: &State, old: &Job, job: &Job) -> Vec<Mistake> {
     found
 }
 
-/// A sticky disk passes only to an allocation of the same group.
+/// A sticky disk passes only to an allocation of the same group, and a directory `local` only to the task of its name.
 fn lost_disks<'a>(old: &'a Job, job: &'a Job) -> impl Iterator<Item = Mistake> {
     let lasts = |group: &&TaskGroup| group.data().iter().any(|data| matches!(data.store, Store::Disk { .. }));
     // Each run of batch work begins with an empty disk anyway.
     let is_kept = |group: &&TaskGroup| group.kept_directories(0).any(|kept| kept == Directory::Disk);
     let groups = old.task_groups.iter().filter(is_kept).filter(|_| !old.kind.runs_to_completion());
-    groups.filter(move |before| job.group(&before.name).filter(lasts).is_none()).map(|before| {
-        let why = "the present version keeps the group's ephemeral_disk, and this one does not, so its files are deleted";
-        Effect::DropsData.mistake(&before.name, why)
+    groups.filter_map(move |before| {
+        let why = match job.group(&before.name).filter(lasts) {
+            Some(after) => {
+                // A task that is merely removed is meant to go with its files.
+                let (former, new) = (task_only_in(before, after)?, task_only_in(after, before)?);
+                format!("task {new:?} does not get the sticky directory local of task {former:?}, so its files are deleted")
+            }
+            None => "the present version keeps the group's ephemeral_disk, and this one does not, so its files are deleted"
+                .to_owned(),
+        };
+        Some(Effect::DropsData.mistake(&before.name, &why))
     })
+}
+
+fn task_only_in<'a>(group: &'a TaskGroup, other: &TaskGroup) -> Option<&'a str> {
+    let mut own = group.tasks.iter().filter(|task| task.proxy_for().is_none()).map(|task| task.name.as_str());
+    own.find(|name| other.tasks.iter().all(|task| task.name != *name))
 }
 
 /// The allocations of a stopped job may have been collected.
