@@ -78,11 +78,14 @@ pub(super) async fn fetch(
         let node = &found.node_name;
         let fetched = match found.client_status.known() {
             Some(ClientStatus::Lost | ClientStatus::Unknown) => {
-                let gone = format!("node {node} is gone, and the disk of the previous allocation with it");
                 // The node may have returned, which does not show in the allocation's status.
                 match alloc.expects_files_in(&Directory::Disk) {
-                    true => fetch_from(context, alloc, (previous, node), root, 1).await.map_err(|_| gone),
-                    false => Err(gone),
+                    true => fetch_from(context, alloc, (previous, node), root, 1)
+                        .await
+                        .map_err(|_| format!("node {node} has them, and cannot be reached")),
+                    false => {
+                        Err(format!("node {node} is gone, and the disk of the previous allocation with it"))
+                    }
                 }
             }
             _ => fetch_from(context, alloc, (previous, node), root, attempts).await,

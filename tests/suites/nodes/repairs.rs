@@ -88,7 +88,7 @@ fn a_job_and_a_task_wait_for_the_disk_of_their_volume() {
     let allocs: serde_json::Value = serde_json::from_str(&machine.until_event("db", "running")).unwrap();
     machine.sh(&format!("$drover alloc restart {}", allocs[0]["ID"])).ok();
     machine.until_event("db", "Waiting for the directory /run/late");
-    machine.sh(mount).ok();
+    machine.sh(&format!("{mount}; echo rows >/run/disk/file")).ok();
     machine.until(VISIT, "page");
 }
 

@@ -52,6 +52,11 @@ async fn a_protected_group_stays_with_its_host_volume_until_it_is_released() {
         .await;
         site.until(job.id, "its start", |seen| seen.nodes() == [1]).await;
     }
+    // Both volumes have files, so the servers let `plain` move even when they know of its own.
+    eventually("the report of files", || async {
+        site.command("volume claim list").await.1.contains("plain")
+    })
+    .await;
     for (job, warning) in
         [(&db, "runs only on client1"), (&plain, r#"stays behind on client1: host volume "data""#)]
     {
@@ -107,7 +112,8 @@ async fn a_protected_group_waits_for_its_lost_and_collected_allocation_to_end() 
     let script =
         format!("trap 'sleep 1; echo end >>{log}; exit' INT TERM; echo start >>{log}; sleep 3600 & wait");
     site.deploy(
-        &writer("db", "")
+        // The servers collect no allocation whose files a member needs.
+        &writer("db", ", cache = true")
             .with("protected = true")
             .with(likes(1))
             .with(update("max_parallel = 1"))

@@ -136,7 +136,7 @@ impl Volumes {
     pub(super) fn confirmation(&self, name: &str) -> String {
         let repair =
             model::shell::drover("node repair").flag("-volume", name).argument(self.node.id().short());
-        format!("`{repair}` accepts it as it is")
+        format!("`{repair}` lets tasks start on it as it is, even empty")
     }
 
     async fn bring(&self, name: &str, alloc: &Allocation) -> Result<(), String> {

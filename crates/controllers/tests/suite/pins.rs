@@ -242,21 +242,27 @@ fn a_lower_count_keeps_the_lowest_index_although_its_node_is_down() {
 #[test]
 fn a_name_that_a_lower_count_has_kept_hands_its_claim_on() {
     for is_stopped in [false, true] {
-        let unprotected = |count| db(|group| (group.protected, group.count) = (false, count));
-        let mut site = Site::with(unprotected(2));
+        // Only for a cache does a lower count keep the allocation that serves, whatever its index.
+        let cache = |protected, count| {
+            db(|group| {
+                (group.protected, group.count) = (protected, count);
+                group.meta.insert(model::job::CACHE_KEY.into(), group.volumes.keys().next().unwrap().clone());
+            })
+        };
+        let mut site = Site::with(cache(false, 2));
         site.cluster.update_alloc(model::AllocUpdate {
             id: site.alloc(0),
             client_status: ClientStatus::Failed,
             ..Default::default()
         });
-        site.run(unprotected(1));
+        site.run(cache(false, 1));
         site.collect();
-        site.run(db(|_| {}));
+        site.run(cache(true, 1));
         assert_eq!(site.running(), "1a");
         if is_stopped {
             site.stop(false);
         }
-        site.run(changed(db(|_| {})));
+        site.run(changed(cache(true, 1)));
         assert_eq!((site.running(), site.claims()), ("0a".into(), "0a".into()));
     }
 }

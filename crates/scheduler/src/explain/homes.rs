@@ -49,7 +49,7 @@ pub(super) fn disk_wait(state: &State, job: &Job, alloc: &Allocation) -> Option<
     let mut bindings = state.homes(job).bindings(Member::after(alloc, alloc.group()?));
     let binding = bindings.find(|binding| binding.directory == Directory::Disk)?;
     Some(format!(
-        "{} on {} does not start with an empty disk. {}. {} lets it start without that data.",
+        "{} on {} does not start with an empty disk. {}. It keeps trying. {} lets it start without that data.",
         alloc.name,
         alloc.node_name,
         quoted(&event.display_message),
@@ -89,7 +89,7 @@ impl Wait<'_> {
         let is_second_writer = || self.group.pinning_volumes().any(|volume| !volume.allows_many_writers());
         Some(match binding.tie {
             Tie::Own => format!(
-                "The job's {directory} is on {node}, which {}. {release} lets the group start elsewhere without that data.",
+                "The job's {directory} is on {node}, which {}. It goes on when that node can take it. {release} lets the group start elsewhere without that data.",
                 self.obstacle_at(binding)?
             ),
             _ if self.is_for_canary && is_second_writer() && *directory != Directory::Disk => format!(
@@ -108,7 +108,7 @@ impl Wait<'_> {
                     self.obstacle_at(binding).map(|why| format!(", which {why}")).unwrap_or_default();
                 format!(
                     "{name} has its data in its {directory} on {node}{obstacle}, and does not start on an empty one. \
-                     {release} lets it start elsewhere without that data."
+                     It goes on when that node can take it. {release} lets it start elsewhere without that data."
                 )
             }
         })

@@ -57,15 +57,16 @@ fn warning(
     alloc: &Allocation,
 ) -> Option<String> {
     let index = alloc.index().filter(|_| group.count > 0)?;
-    let is_bound = state.homes(job).bindings(Member::after(alloc, group)).next().is_some();
+    let bindings = Vec::from_iter(state.homes(job).bindings(Member::after(alloc, group)));
     let fits = |node: &Node| {
         node.ready()
+            && bindings.iter().all(|binding| binding.allows(node))
             && filter.node(node)
             && group
                 .host_volumes(index)
                 .all(|(name, request)| node.offers_volume(&job.namespace, &name, request))
     };
-    if is_bound || !state.nodes().any(|node| node.id != alloc.node_id && fits(node)) {
+    if !state.nodes().any(|node| node.id != alloc.node_id && fits(node)) {
         return None;
     }
     // A replacement returns to its sticky disk if it fits there, which it does unless it has grown.

@@ -18,7 +18,10 @@ fn a_purged_job_waits_for_the_node_of_its_volumes_until_they_are_released() {
     story.deploy("db brings");
     story.steps("node n2, purge db, wait 3, gc, silence n1, wait 30, gc, purge-node n1");
     story.run("db brings");
-    waits_with(&mut story, "is on n1, which is down. `drover volume claim delete");
+    waits_with(
+        &mut story,
+        "is on n1, which is down. It goes on when that node can take it. `drover volume claim delete",
+    );
     story.step("back n1");
     story.until("db", "its return", |db| nodes(db) == ["n1"]);
     story.steps("drain n1 1, wait 10");

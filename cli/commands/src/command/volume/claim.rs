@@ -90,6 +90,13 @@ async fn delete(args: &ClaimDelete, console: Console) -> Result<u8, Failure> {
     let id = find::whole_id(&args.claim, claims.iter().map(|claim| claim.id.clone()).collect(), "claims")?;
     if let Some(claim) = claims.iter().find(|claim| claim.id == id) {
         client = client.in_namespace(&claim.namespace);
+        if !args.y {
+            let VolumeClaim { job_id, task_group_name, volume_name, alloc_id, .. } = claim;
+            console.line(format!(
+                "Group {task_group_name:?} of job {job_id:?} may then start without the files that allocation \
+                 {alloc_id:.8} has in {volume_name:?}."
+            ));
+        }
     }
     let question = format!("Are you sure you want to delete task group host volume claim {id:?}?");
     if !args.y && !console.confirm(&question, "Cancelling claim deletion")? {
