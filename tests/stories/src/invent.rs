@@ -78,6 +78,9 @@ pub fn invent(seed: u64, forced: &[Feature]) -> String {
     }
     if author.has(Feature::Restores) {
         author.add_restores();
+        if author.has(Feature::OwnVolumes) {
+            author.add_node_unknown_to_restore(Random::new(seed.rotate_left(23)));
+        }
     }
     if author.has(Feature::Upgrade) {
         author.add_upgrade();

@@ -63,8 +63,9 @@ impl World {
     /// The part of `job proceed` that concerns volumes.
     pub(crate) fn end_doubt(&mut self, job: &Job) {
         if !scheduler::explain::doubted_volumes(&self.state, job).is_empty() {
-            self.give_up_own_volumes(&job.id);
-            self.apply(Command::Operate { operation: Operation::EndDoubt { job: Some(job.key()) } });
+            let owner = model::JobKey::new(&job.namespace, job.registered_id());
+            self.give_up_own_volumes(owner.id());
+            self.apply(Command::Operate { operation: Operation::EndDoubt { job: Some(owner) } });
         }
     }
 

@@ -1,6 +1,6 @@
 //! Saves and restores backups between the steps of a story, and sometimes gives it a quota.
 
-use super::Author;
+use super::{Author, Random};
 
 impl Author {
     pub(super) fn add_restores(&mut self) {
@@ -26,5 +26,20 @@ impl Author {
             lines.splice(one.min(other)..one.min(other), saves.then(|| "save".to_owned()));
             at = (one.max(other) + 2).min(lines.len()) as u64;
         }
+    }
+
+    /// A job gets its volume on a node that the backup lacks, and runs again before that node has called the new servers.
+    pub(super) fn add_node_unknown_to_restore(&mut self, mut random: Random) {
+        if !random.percent(10) {
+            return;
+        }
+        let others = String::from_iter((1..=self.nodes).map(|node| format!("ineligible n{node}\n")));
+        self.node();
+        let (late, joins, seconds) =
+            (self.nodes, self.lines.pop().unwrap_or_default(), random.pick(&[1, 12, 40]));
+        self.lines.push(format!(
+            "save\n{others}{joins}\njob late brings\nwait 5\nsilence n{late}\nrestore new\nwait {seconds}\n\
+             job late brings\nwait 15\nback n{late}\nwait 5"
+        ));
     }
 }
