@@ -169,6 +169,9 @@ impl World {
     /// A node's wait must not hide that the servers have led an allocation away from files that are within its reach.
     fn note_wait(&mut self, at: usize, alloc: &Allocation) {
         let writer = self.checker.writer_of(alloc, &Directory::Disk).and_then(|id| self.files.disks.get(&id));
+        // What a canary has written by itself is not the member's.
+        let writer =
+            writer.filter(|disk| !self.state.alloc(disk.alloc.id).is_some_and(|row| row.is_canary()));
         let is_needless = writer.is_some_and(|disk| self.is_at_hand(at, alloc, &disk.alloc))
             && alloc.expects_files_in(&Directory::Disk)
             && !self.has_files(at, alloc.id, &Directory::Disk);

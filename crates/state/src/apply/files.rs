@@ -1,6 +1,6 @@
 //! Stores what the leader has decided about members' files. `state/homes.rs` makes those decisions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::alloc::Leaving;
@@ -40,21 +40,22 @@ impl Tx<'_> {
         })
     }
 
-    /// True if a member that the plan takes to have no files has reported some since the scheduler's snapshot.
+    /// True if, since the scheduler's snapshot, a member of the plan has reported its first files, or an operator has
+    /// given up those that it is to wait for.
     pub(super) fn is_overtaken_by_files(&self, plan: &Plan) -> bool {
-        let mut assumed_empty = BTreeSet::new();
+        let mut planned = BTreeMap::new();
         for placement in &plan.placements {
-            let directories = self.inheritance_of(placement).into_iter().flat_map(|own| &own.assumed_empty);
-            assumed_empty
-                .extend(directories.map(|directory| (&placement.task_group, placement.index, directory)));
+            let member = (&placement.task_group, placement.index);
+            planned.extend(self.inheritance_of(placement).map(|inheritance| (member, inheritance)));
         }
         let is_news =
             |alloc: &&Arc<Allocation>| alloc.modify_index > plan.snapshot_index && !alloc.is_canary();
-        !assumed_empty.is_empty()
+        !planned.is_empty()
             && self.state.allocs_of_job(&plan.job).filter(is_news).any(|alloc| {
-                let mut found = alloc.found_files().into_iter().flatten();
-                found.any(|directory| {
-                    assumed_empty.contains(&(&alloc.task_group, alloc.index().unwrap_or(0), directory))
+                let inheritance = planned.get(&(&alloc.task_group, alloc.index().unwrap_or(0)));
+                inheritance.zip(alloc.files.as_ref()).is_some_and(|(inheritance, files)| {
+                    files.found.as_ref().is_some_and(|found| !found.is_disjoint(&inheritance.assumed_empty))
+                        || !files.given_up.is_disjoint(&inheritance.expected)
                 })
             })
     }

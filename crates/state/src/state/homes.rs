@@ -265,7 +265,7 @@ impl<'a> Homes<'a> {
         // Only a further attempt at the same work needs the files of batch work.
         let goes_on = match member.previous.is_nil() {
             true => writers::is_continued(self.state, self.job, writer),
-            false => begun.is_some(),
+            false => begun.is_some() || !writer.answers_for_files(),
         };
         (goes_on && writer.leaving() != Some(Leaving::Finished)).then_some(writer)
     }

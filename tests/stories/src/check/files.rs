@@ -118,9 +118,15 @@ impl Checker {
             earlier.any(|id| id == writer.id)
                 && self.allocs.get(&writer.id).is_some_and(|row| !has_succeeded(row))
         };
+        // A restore can make a canary pass for a member, beside the allocation that still runs as that member.
+        let is_released_in_another = || {
+            let mut live = state.allocs().filter(|row| row.name == alloc.name && !row.terminal());
+            live.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
+        };
         writer.told.is_some_and(|(_, incarnation)| incarnation == alloc.job_create_index)
             && self.is_since_upgrade(alloc)
             && !self.files.released.contains(&writer.id)
+            && !is_released_in_another()
             && !crate::job::is_cache(&alloc.job.task_groups[0])
             && state.alloc(alloc.id).is_some_and(|row| row.job_create_index == alloc.job_create_index)
             && (alloc.job.kind == JobType::Service || { is_further_attempt }())

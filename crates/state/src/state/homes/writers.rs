@@ -16,18 +16,25 @@ pub(super) struct Writers<'a> {
     by_member: BTreeMap<(&'a str, u64), Vec<&'a Allocation>>,
     /// By index, those whose group no longer writes the volume. A group that took it over, as by a new name, follows them.
     by_left_volume: BTreeMap<(Directory, u64), Vec<&'a Allocation>>,
+    /// Those that wait on their nodes for files.
+    waiting: BTreeMap<(&'a str, u64), &'a Allocation>,
     has_any_files: bool,
 }
 
 impl<'a> Writers<'a> {
     pub(super) fn of(state: &'a State, job: &Job) -> Self {
         let (key, by_member, by_left_volume) = (job.key(), BTreeMap::new(), BTreeMap::new());
-        let mut writers = Writers { state, by_member, by_left_volume, has_any_files: false };
-        let counts = |alloc: &&Allocation| {
-            alloc.job_create_index == job.create_index && alloc.answers_for_files() && !alloc.is_canary()
-        };
+        let mut writers =
+            Writers { state, by_member, by_left_volume, waiting: BTreeMap::new(), has_any_files: false };
+        let counts = |alloc: &&Allocation| alloc.job_create_index == job.create_index && !alloc.is_canary();
         for alloc in state.allocs_of_job(&key).map(|alloc| &**alloc).filter(counts) {
             let index = alloc.index().unwrap_or(0);
+            if !alloc.answers_for_files() {
+                if !alloc.terminal() && alloc.files.as_ref().is_some_and(|files| !files.expected.is_empty()) {
+                    writers.waiting.insert((&alloc.task_group, index), alloc);
+                }
+                continue;
+            }
             writers.by_member.entry((&alloc.task_group, index)).or_default().push(alloc);
             let present = job.group(&alloc.task_group);
             for directory in alloc.written_directories() {
@@ -44,10 +51,19 @@ impl<'a> Writers<'a> {
     }
 
     pub(super) fn has_any_files(&self) -> bool {
-        self.has_any_files
+        self.has_any_files || !self.waiting.is_empty()
     }
 
+    /// A restore can lose the writer of the files that an allocation waits for. The waiting one then stands for them, so
+    /// that every such wait has a claim to delete.
     pub(super) fn last(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
+        let last = self.last_begun(group, index, directory);
+        let waiting: &BTreeMap<(&str, u64), &'a Allocation> = &self.waiting;
+        let mut candidates = last.into_iter().chain(waiting.get(&(group, index)).copied());
+        candidates.find(|alloc| alloc.has_files_in(directory)).or(last)
+    }
+
+    fn last_begun(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
         let all = || self.all(group, index, directory);
         let last = all().max_by_key(|alloc| recency(self.state, alloc))?;
         if last.has_files_in(directory) || last.has_given_up(directory) {
@@ -76,7 +92,7 @@ impl<'a> Writers<'a> {
 
     /// Every index that has had an allocation, with the name of its group then.
     pub(super) fn members(&self) -> impl Iterator<Item = (&'a str, u64)> {
-        self.by_member.keys().copied()
+        self.by_member.keys().chain(self.waiting.keys()).copied()
     }
 
     /// Each volume that a group has left, with the index that wrote it.
