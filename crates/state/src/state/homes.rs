@@ -180,11 +180,14 @@ impl<'a> Homes<'a> {
         let can_give = |alloc: &Allocation| binding.travels || alloc.node_id == binding.node_id;
         let leads_there = writers::nearest_before(self.state, member.previous)
             .is_some_and(|writer| writer.id == binding.claim.alloc_id);
-        if leads_there && self.state.alloc(member.previous).is_some_and(|previous| can_give(previous)) {
-            return None;
-        }
         let heirs = writers::heirs_of(self.state, self.state.alloc(binding.claim.alloc_id)?);
-        heirs.take_while(|heir| can_give(heir)).last()
+        let heirs = Vec::from_iter(heirs.take_while(|heir| can_give(heir)));
+        let (last, earlier) = heirs.split_last()?;
+        // After a restore, the allocation to replace may have handed its disk on already.
+        let gives =
+            |previous: &Allocation| can_give(previous) && earlier.iter().all(|heir| heir.id != previous.id);
+        (!leads_there || !self.state.alloc(member.previous).is_some_and(|previous| gives(previous)))
+            .then_some(last)
     }
 
     fn of_own_volume(&self, member: Member<'_>, name: &str) -> Home<'a> {

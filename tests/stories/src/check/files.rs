@@ -125,6 +125,8 @@ impl Checker {
         };
         writer.told.is_some_and(|(_, incarnation)| incarnation == alloc.job_create_index)
             && self.is_since_upgrade(alloc)
+            // A plan that was made before the upgrade can be applied after it.
+            && state.eval(alloc.eval_id).is_none_or(|eval| eval.create_index > self.files.raised_index)
             && !self.files.released.contains(&writer.id)
             && !is_released_in_another()
             && !crate::job::is_cache(&alloc.job.task_groups[0])
