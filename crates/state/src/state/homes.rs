@@ -190,6 +190,19 @@ impl<'a> Homes<'a> {
             .then_some(last)
     }
 
+    /// True for an allocation that waits for a disk which its node cannot find, because a restore has lost the rows that
+    /// led to the writer.
+    pub fn has_lost_its_giver(&self, alloc: &Allocation) -> bool {
+        let waits = alloc.create_index <= self.state.restored_index()
+            && alloc.expects_files_in(&Directory::Disk)
+            && !alloc.has_begun();
+        let Some(group) = alloc.group().filter(|_| waits) else { return false };
+        let reached =
+            writers::nearest_before(self.state, alloc.previous_allocation).map_or(alloc.id, |own| own.id);
+        let binding = self.by_files(Member::after(alloc, group), &Directory::Disk);
+        binding.is_some_and(|binding| ![alloc.id, reached].contains(&binding.claim.alloc_id))
+    }
+
     fn of_own_volume(&self, member: Member<'_>, name: &str) -> Home<'a> {
         let is_cache = self.is_cached_volume(member, name);
         match self.state.own_volume_claim(name) {

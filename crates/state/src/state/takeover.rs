@@ -41,7 +41,11 @@ impl State {
 
     /// True if the group gets no new allocation until more nodes have reported, or an operator runs its job.
     pub fn awaits_late_node(&self, job: &Job, group: &TaskGroup) -> bool {
-        self.is_undecided(job)
+        // An operator's order says which version may run, but only the nodes can say where its files are.
+        let may_miss_files = self.awaits_nodes()
+            && self.has_rule(Rule::FilesBindMembers)
+            && group.kept_directories(0).next().is_some();
+        (self.is_undecided(job) || may_miss_files)
             && may_meet_newer_data(job, group)
             && !injected_faults::is_active(Bug::LateNodeNotAwaited)
     }

@@ -91,6 +91,12 @@ impl<'a> GroupReconciler<'a> {
                 self.hold(alloc)
             }
             Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => self.migrate(at, alloc),
+            Occupant::Present(alloc)
+                if self.outset.input.state.homes(self.outset.job).has_lost_its_giver(alloc) =>
+            {
+                let instead_of = Some(self.outset.input.stop_of(alloc, Leaving::NotNeeded));
+                Course::starts(PlacementRequest { instead_of, ..self.successor(at, alloc) })
+            }
             Occupant::Present(_) => Course::Serves,
             Occupant::Awaited(alloc) => presence::wait_for_node(&self.outset.input, alloc),
             Occupant::Away(alloc, since_ns) => self.stand_in(at, alloc, since_ns),
