@@ -26,6 +26,7 @@ pub(super) use survey::Survey;
 struct GroupReconciler<'a> {
     outset: Outset<'a>,
     rollout: Rollout<'a>,
+    homes: state::Homes<'a>,
     changes: GroupChanges,
     /// An allocation of the new version is healthy.
     trusted: bool,
@@ -51,6 +52,7 @@ impl<'a> Survey<'a> {
         outset.note_work(&mut changes, has_work);
         let rollout = Rollout::new(outset, canaries);
         let mut work = GroupReconciler {
+            homes: outset.input.state.homes(outset.job),
             outset,
             rollout,
             changes,

@@ -14,7 +14,7 @@ use model::injected_faults::{self, Bug};
 use model::job::{Directory, VolumeRequest};
 use model::node::VolumeClaim;
 use model::plan::Inheritance;
-use model::{Allocation, Job, Node, TaskGroup};
+use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
 
 use super::State;
 use crate::Rule;
@@ -190,17 +190,20 @@ impl<'a> Homes<'a> {
             .then_some(last)
     }
 
-    /// True for an allocation that waits for a disk which its node cannot find, because a restore has lost the rows that
-    /// led to the writer.
+    /// True for an allocation that waits for a disk which is within reach, but not along its predecessors. A restore has
+    /// lost the rows between them, or the writer's node has reported late.
     pub fn has_lost_its_giver(&self, alloc: &Allocation) -> bool {
-        let waits = alloc.create_index <= self.state.restored_index()
-            && alloc.expects_files_in(&Directory::Disk)
-            && !alloc.has_begun();
+        let waits =
+            alloc.expects_files_in(&Directory::Disk) && !alloc.has_begun() && self.state.takeover().is_some();
         let Some(group) = alloc.group().filter(|_| waits) else { return false };
-        let reached =
-            writers::nearest_before(self.state, alloc.previous_allocation).map_or(alloc.id, |own| own.id);
+        let reached = writers::nearest_before(self.state, alloc.previous_allocation).map(|own| own.id);
+        let is_at_hand = |writer: &Allocation| {
+            writer.client_status != ClientStatus::Unknown
+                && self.state.node(writer.node_id).is_some_and(|node| !node.is_unreachable())
+        };
         let binding = self.by_files(Member::after(alloc, group), &Directory::Disk);
-        binding.is_some_and(|binding| ![alloc.id, reached].contains(&binding.claim.alloc_id))
+        let writer = binding.and_then(|binding| self.state.alloc(binding.claim.alloc_id));
+        writer.is_some_and(|writer| writer.id != alloc.id && Some(writer.id) != reached && is_at_hand(writer))
     }
 
     fn of_own_volume(&self, member: Member<'_>, name: &str) -> Home<'a> {
@@ -274,16 +277,18 @@ impl<'a> Homes<'a> {
         }
         let begun = writers::nearest_before(self.state, member.previous).filter(|_| !member.is_canary);
         let index = begun.and_then(Allocation::index).unwrap_or(member.index);
-        let writer = self.writers().last(&member.group.name, index, directory)?;
-        if !self.job.kind.runs_to_completion() {
-            return Some(writer);
-        }
+        let waiting = self.writers().waiting(&member.group.name, index);
         // Only a further attempt at the same work needs the files of batch work.
-        let goes_on = match member.previous.is_nil() {
-            true => writers::is_continued(self.state, self.job, writer),
-            false => begun.is_some() || !writer.answers_for_files(),
+        let goes_on = |writer: &Allocation| match member.previous.is_nil() {
+            _ if writer.leaving() == Some(Leaving::Finished) => false,
+            true => waiting.is_some() || writers::is_continued(self.state, self.job, writer),
+            false => waiting.is_some() || begun.is_some(),
         };
-        (goes_on && writer.leaving() != Some(Leaving::Finished)).then_some(writer)
+        let writer = self.writers().last(&member.group.name, index, directory);
+        let writer = writer.filter(|writer| !self.job.kind.runs_to_completion() || goes_on(writer));
+        // A restore can lose the writer of the files that an allocation waits for. The waiting one then stands for them,
+        // so that every such wait has a claim to delete.
+        writer.into_iter().chain(waiting).find(|alloc| alloc.has_files_in(directory)).or(writer)
     }
 
     /// The job's newest version has a say too, so that `cache` also ends the wait of a member in an older one.

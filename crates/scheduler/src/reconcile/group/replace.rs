@@ -91,9 +91,7 @@ impl<'a> GroupReconciler<'a> {
                 self.hold(alloc)
             }
             Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => self.migrate(at, alloc),
-            Occupant::Present(alloc)
-                if self.outset.input.state.homes(self.outset.job).has_lost_its_giver(alloc) =>
-            {
+            Occupant::Present(alloc) if self.homes.has_lost_its_giver(alloc) => {
                 let instead_of = Some(self.outset.input.stop_of(alloc, Leaving::NotNeeded));
                 Course::starts(PlacementRequest { instead_of, ..self.successor(at, alloc) })
             }

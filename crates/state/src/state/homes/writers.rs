@@ -54,16 +54,12 @@ impl<'a> Writers<'a> {
         self.has_any_files || !self.waiting.is_empty()
     }
 
-    /// A restore can lose the writer of the files that an allocation waits for. The waiting one then stands for them, so
-    /// that every such wait has a claim to delete.
-    pub(super) fn last(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
-        let last = self.last_begun(group, index, directory);
+    pub(super) fn waiting(&self, group: &str, index: u64) -> Option<&'a Allocation> {
         let waiting: &BTreeMap<(&str, u64), &'a Allocation> = &self.waiting;
-        let mut candidates = last.into_iter().chain(waiting.get(&(group, index)).copied());
-        candidates.find(|alloc| alloc.has_files_in(directory)).or(last)
+        waiting.get(&(group, index)).copied()
     }
 
-    fn last_begun(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
+    pub(super) fn last(&self, group: &str, index: u64, directory: &Directory) -> Option<&'a Allocation> {
         let all = || self.all(group, index, directory);
         let last = all().max_by_key(|alloc| recency(self.state, alloc))?;
         if last.has_files_in(directory) || last.has_given_up(directory) {
