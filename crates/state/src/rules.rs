@@ -194,6 +194,8 @@ pub(crate) enum Rule {
     PurgesEndTheWaitForVolumes,
     /// Allocations and nodes store where they have files, and a placement what it expects. Before, only claims bound.
     FilesBindMembers,
+    /// Batch work that had finished when it was stopped ends the search for a node for its replacement.
+    StoppedFinishesAreEvaluated,
 }
 
 impl Rule {
@@ -287,9 +289,10 @@ impl Rule {
             | KeptVersionsAreStable
             | DataPassesInTurn
             | TagsKeepTheStatus => FeatureLevel::RELEASE_0_6,
-            ReleasedClaimsStayReleased | PurgesEndTheWaitForVolumes | FilesBindMembers => {
-                FeatureLevel::RELEASE_0_7
-            }
+            ReleasedClaimsStayReleased
+            | PurgesEndTheWaitForVolumes
+            | FilesBindMembers
+            | StoppedFinishesAreEvaluated => FeatureLevel::RELEASE_0_7,
         }
     }
 }

@@ -126,7 +126,8 @@ impl Tx<'_> {
             && (alloc.job.kind == JobType::Service || stops_itself());
         let known_again = old.client_status == ClientStatus::Unknown
             && (self.has_rule(Rule::UnaskedEndsAreEvaluated) || !alloc.terminal());
-        let is_done_after_all = old.client_status == ClientStatus::Lost
+        let is_done_after_all = (old.client_status == ClientStatus::Lost
+            || self.has_rule(Rule::StoppedFinishesAreEvaluated))
             && old.leaving() != alloc.leaving()
             && alloc.leaving() == Some(Leaving::Finished)
             && self.has_rule(Rule::LateFinishesAreEvaluated)
