@@ -54,7 +54,9 @@ impl Tx<'_> {
             && self.state.allocs_of_job(&plan.job).filter(is_news).any(|alloc| {
                 let inheritance = planned.get(&(&alloc.task_group, alloc.index().unwrap_or(0)));
                 inheritance.zip(alloc.files.as_ref()).is_some_and(|(inheritance, files)| {
-                    files.found.as_ref().is_some_and(|found| !found.is_disjoint(&inheritance.assumed_empty))
+                    let mut found =
+                        files.found.iter().flatten().filter(|found| !files.given_up.contains(found));
+                    found.any(|directory| inheritance.assumed_empty.contains(directory))
                         || !files.given_up.is_disjoint(&inheritance.expected)
                 })
             })

@@ -162,10 +162,9 @@ impl<'a> Homes<'a> {
         }
         let mut inheritance = Inheritance::default();
         for directory in self.kept_directories(member.group, member.index) {
-            let writer = self.last_writer(member, &directory);
-            if writer.is_some_and(|writer| writer.has_files_in(&directory)) {
+            if self.last_writer(member, &directory).is_some_and(|writer| writer.has_files_in(&directory)) {
                 inheritance.expected.insert(directory);
-            } else if writer.is_none_or(|writer| !writer.has_given_up(&directory)) {
+            } else {
                 inheritance.assumed_empty.insert(directory);
             }
         }
