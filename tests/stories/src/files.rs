@@ -145,7 +145,7 @@ impl World {
             if has_begun || !is_here && !migrates(alloc) {
                 return is_at_hand && !has_missed_one;
             }
-            has_missed_one |= !is_at_hand && !is_here;
+            has_missed_one |= !is_here;
             id = source.previous_allocation;
         }
         false
@@ -172,6 +172,8 @@ impl World {
         // What a canary has written by itself is not the member's.
         let writer =
             writer.filter(|disk| !self.state.alloc(disk.alloc.id).is_some_and(|row| row.is_canary()));
+        // A restore can lose the allocation that has taken the disk over.
+        let writer = writer.filter(|disk| disk.has_files || self.state.takeover().is_none());
         let is_needless = writer.is_some_and(|disk| self.is_at_hand(at, alloc, &disk.alloc))
             && alloc.expects_files_in(&Directory::Disk)
             && !self.has_files(at, alloc.id, &Directory::Disk);

@@ -165,9 +165,13 @@ fn describe(event: &Event) -> Option<String> {
                 health.healthy.map_or("", |healthy| if healthy { " healthy" } else { " unhealthy" });
             let marked = if alloc.desired_transition.should_migrate() { " marked" } else { "" };
             let paced = alloc.pacing.as_ref().map(|pacing| format!(" {pacing:?}")).unwrap_or_default();
+            let files = alloc.files.as_ref().map(|files| format!(" {files:?}")).unwrap_or_default();
             let status = format!("{}/{}", alloc.desired_status.as_str(), alloc.client_status.as_str());
             let (name, node, version) = (&alloc.name, &alloc.node_name, alloc.job_version);
-            format!("{} {name}@{node} v{version} {status}{canary}{verdict}{marked}{paced}", alloc.id.short())
+            format!(
+                "{} {name}@{node} v{version} {status}{canary}{verdict}{marked}{files}{paced}",
+                alloc.id.short()
+            )
         }
         Event::Deployment(deployment) => {
             let counts = deployment.task_groups.values();

@@ -35,9 +35,8 @@ impl Allocation {
     /// True if it, and no longer a predecessor, stands for its member's files. One that has only failed to start knows
     /// nothing of those, unless it was told to expect them.
     pub fn answers_for_files(&self) -> bool {
-        let knows =
-            self.files.as_ref().is_some_and(|files| files.found.is_some() || !files.expected.is_empty());
-        self.has_begun() && (knows || self.may_have_run())
+        let expects = self.files.as_ref().is_some_and(|files| !files.expected.is_empty());
+        self.found_files().is_some() || self.has_begun() && (expects || self.may_have_run())
     }
 
     /// True if it may begin only with the files of a predecessor.

@@ -52,7 +52,11 @@ impl Tx<'_> {
             if newly_failed && again() && alloc.desired_status == DesiredStatus::Run {
                 failed.push(alloc.clone());
             }
+            let has_other_files = alloc.found_files() != old.found_files();
             self.put_alloc(alloc, false);
+            if has_other_files {
+                self.pass_files_on(update.id);
+            }
         }
         let mut number = 0;
         self.evaluate_jobs_of(&failed, Trigger::AllocFailure, seed, &mut number);

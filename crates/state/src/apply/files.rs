@@ -1,6 +1,7 @@
 //! Stores what the leader has decided about members' files. `state/homes.rs` makes those decisions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 use std::sync::Arc;
 
 use model::alloc::Leaving;
@@ -28,6 +29,24 @@ impl Tx<'_> {
         });
         for name in &inheritance.own_caches {
             self.drop_own_claim_elsewhere(alloc.node_id, name);
+        }
+    }
+
+    /// A successor on the writer's own node is not withheld, so it may have been placed before the writer's first file.
+    /// It gets those files all the same, and stands for them if the node is lost before its first report.
+    pub(super) fn pass_files_on(&mut self, writer: AllocId) {
+        let Some(writer) = self.state.alloc(writer).cloned() else { return };
+        let line = successors(Some(&writer), |alloc| self.state.alloc(alloc.next_allocation));
+        let is_heir =
+            |next: &&Arc<Allocation>| next.node_id == writer.node_id && next.found_files().is_none();
+        let heirs = Vec::from_iter(line.skip(1).take(Allocation::DISK_LINE_MAX).take_while(is_heir).cloned());
+        for known in heirs {
+            let mut heir = Allocation::clone(&known);
+            let passed = known.kept_directories().filter(|directory| writer.has_files_in(directory));
+            heir.change_files(|files| files.expected.extend(passed));
+            if heir.files != known.files {
+                self.put_alloc(heir, false);
+            }
         }
     }
 

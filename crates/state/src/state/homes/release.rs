@@ -76,7 +76,7 @@ impl Homes<'_> {
             };
             let waiting = self.state.allocs_of_job(&self.job.key()).filter(|alloc| {
                 (&alloc.task_group, alloc.index()) == (&member.group.name, Some(member.index))
-                    && !alloc.terminal()
+                    && alloc.occupies()
                     && alloc.id != writer.id
                     && alloc.expects_files_in(&directory)
             });

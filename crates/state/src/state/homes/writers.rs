@@ -30,7 +30,7 @@ impl<'a> Writers<'a> {
         for alloc in state.allocs_of_job(&key).map(|alloc| &**alloc).filter(counts) {
             let index = alloc.index().unwrap_or(0);
             if !alloc.answers_for_files() {
-                if !alloc.terminal() && alloc.files.as_ref().is_some_and(|files| !files.expected.is_empty()) {
+                if alloc.occupies() && alloc.files.as_ref().is_some_and(|files| !files.expected.is_empty()) {
                     writers.waiting.insert((&alloc.task_group, index), alloc);
                 }
                 continue;
