@@ -91,14 +91,12 @@ pub(super) async fn fetch(
             _ => fetch_from(context, alloc, (previous, node), root, attempts).await,
         };
         match found.may_have_left_it_with() {
-            Some(earlier) => {
-                let missing =
-                    fetched.err().unwrap_or_else(|| format!("they are not where node {node} had them"));
-                (previous, failure) = (earlier, failure.or(Some(missing)));
-            }
-            // One that never began may have taken the files from this one, even one that a restore has lost.
+            Some(earlier) => (previous, failure) = (earlier, failure.or(fetched.err())),
+            // Another allocation has taken the files, even one that a restore has lost. Had their writer removed them,
+            // the servers would no longer expect any.
             None if alloc.expects_files_in(&Directory::Disk) && !sticky_disk::has_data(root, alloc) => {
-                return failure.map_or(fetched, Err);
+                let missing = || format!("they are not where node {node} had them");
+                return Err(failure.or(fetched.err()).unwrap_or_else(missing));
             }
             None => return fetched,
         }

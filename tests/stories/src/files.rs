@@ -41,7 +41,10 @@ impl World {
     pub(crate) fn set_up_files(&mut self, at: usize) -> BTreeSet<AllocId> {
         let processes = &self.machines[at].processes;
         let is_due = |alloc: &&Arc<Allocation>| {
-            processes.get(&alloc.previous_allocation).is_none_or(|previous| previous.ended())
+            processes.get(&alloc.previous_allocation).is_none_or(|previous| {
+                let awaits_look = previous.has_started() && !directories_of(&previous.alloc).is_empty();
+                previous.ended() && (previous.has_had_last_look || !awaits_look)
+            })
         };
         let new = processes.values().filter(|process| !process.ended() && process.found_files.is_none());
         let new = new.map(|process| &process.alloc).filter(|alloc| !directories_of(alloc).is_empty());
@@ -143,7 +146,7 @@ impl World {
                 return true;
             }
             if has_begun || !is_here && !migrates(alloc) {
-                return is_at_hand && !has_missed_one;
+                return is_here && is_at_hand && !has_missed_one;
             }
             has_missed_one |= !is_here;
             id = source.previous_allocation;

@@ -209,6 +209,16 @@ async fn a_migrating_disk_is_awaited_until_its_node_returns() {
 }
 
 #[tokio::test]
+async fn a_task_that_empties_its_migrating_disk_at_its_end_leaves_nothing_to_wait_for() {
+    let site = Site::start(2).await;
+    let script = "trap 'rm local/rows; exit' INT TERM; echo row >local/rows; sleep 600 & wait";
+    site.deploy(&on_disk(&site, "queue").runs(script)).await;
+    await_claim(&site, "queue").await;
+    site.drain(1).await;
+    await_running_on(&site, "queue", 2).await;
+}
+
+#[tokio::test]
 async fn a_migrating_disk_is_given_up_with_its_claim() {
     let site = Site::watchful(2).await;
     site.deploy(&on_disk(&site, "db")).await;

@@ -32,20 +32,26 @@ impl Tx<'_> {
         }
     }
 
-    /// A successor on the writer's own node is not withheld, so it may have been placed before the writer's first file.
-    /// It gets those files all the same, and stands for them if the node is lost before its first report.
+    /// Tells the successors that have not reported yet what a writer has left. One on its node is not withheld, so it may
+    /// have been placed before the first file, and stands for the files if the node is lost. One on another node must not
+    /// wait for files that the writer has removed.
     pub(super) fn pass_files_on(&mut self, writer: AllocId) {
         let Some(writer) = self.state.alloc(writer).cloned() else { return };
         let line = successors(Some(&writer), |alloc| self.state.alloc(alloc.next_allocation));
-        let is_heir =
-            |next: &&Arc<Allocation>| next.node_id == writer.node_id && next.found_files().is_none();
-        let heirs = Vec::from_iter(line.skip(1).take(Allocation::DISK_LINE_MAX).take_while(is_heir).cloned());
-        for known in heirs {
+        let heirs =
+            line.skip(1).take(Allocation::DISK_LINE_MAX).take_while(|next| next.found_files().is_none());
+        let mut is_here = true;
+        for known in Vec::from_iter(heirs.cloned()) {
             let mut heir = Allocation::clone(&known);
-            let passed = known.kept_directories().filter(|directory| writer.has_files_in(directory));
-            heir.change_files(|files| files.expected.extend(passed));
+            is_here &= known.node_id == writer.node_id;
+            heir.change_files(|files| match is_here {
+                true => {
+                    files.expected.extend(known.kept_directories().filter(|kept| writer.has_files_in(kept)))
+                }
+                false => files.expected.retain(|kept| *kept != Directory::Disk || writer.has_files_in(kept)),
+            });
             if heir.files != known.files {
-                self.put_alloc(heir, false);
+                self.put_alloc(heir, !is_here && !known.terminal());
             }
         }
     }
