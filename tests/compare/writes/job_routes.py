@@ -97,7 +97,7 @@ JOBS = [
             Trial({"TaggedVersion": NAME}, stock=stocks.TAGGED),
             *(Trial({key: "secret"}, must_change=False) for key in ("ConsulToken", "VaultToken")),
         ],
-        {"PreviousRelease": OWN},
+        {"Accept": OWN, "PreviousRelease": OWN},
     ),
     Route(
         "PUT /v1/job/{job}/stable",
