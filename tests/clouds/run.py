@@ -71,7 +71,8 @@ class Site:
 
     def start_server(self, host: int, expect: int = 3) -> Agent:
         s3 = f's3 {{ bucket = "{BUCKET}"  prefix = "east"  region = "{REGION}"  endpoint = "{MOTO}" }}'
-        backups = f'snapshot_key_file = "{self.key}"\nsnapshot_schedule {{ interval = "2s"  retain = 2  retain_days = 0  {s3} }}'
+        schedule = f'snapshot_schedule {{ interval = "2s"  retain = 2  retain_days = 0  {s3} }}'
+        backups = f'snapshot_key_file = "{self.key}"\n{schedule}'
         block = f"server {{\nenabled = true\nbootstrap_expect = {expect}\nraft_multiplier = 4\n{JOIN}\n{backups}\n}}"
         return self.start(host, "scheduler", block)
 

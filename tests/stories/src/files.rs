@@ -41,15 +41,20 @@ impl World {
     pub(crate) fn set_up_files(&mut self, at: usize) -> BTreeSet<AllocId> {
         let processes = &self.machines[at].processes;
         let is_due = |alloc: &&Arc<Allocation>| {
-            processes.get(&alloc.previous_allocation).is_none_or(|previous| {
-                let awaits_look = previous.has_started() && !directories_of(&previous.alloc).is_empty();
-                previous.ended() && (previous.has_had_last_look || !awaits_look)
+            processes.get(&alloc.previous_allocation).is_none_or(|previous| previous.ended())
+        };
+        let awaits_last_look = |alloc: &&Arc<Allocation>| {
+            processes.get(&alloc.previous_allocation).is_some_and(|previous| {
+                previous.has_started()
+                    && !previous.has_had_last_look
+                    && !directories_of(&previous.alloc).is_empty()
             })
         };
         let new = processes.values().filter(|process| !process.ended() && process.found_files.is_none());
         let new = new.map(|process| &process.alloc).filter(|alloc| !directories_of(alloc).is_empty());
-        let mut lacking = BTreeSet::new();
-        for alloc in Vec::from_iter(new.filter(is_due).cloned()) {
+        let (early, due): (Vec<_>, Vec<_>) = new.filter(is_due).partition(awaits_last_look);
+        let mut lacking = BTreeSet::from_iter(early.into_iter().map(|alloc| alloc.id));
+        for alloc in Vec::from_iter(due.into_iter().cloned()) {
             let expected = alloc.files.iter().flat_map(|files| &files.expected);
             let has_disk = self.set_up_disk(at, &alloc);
             let is_missing = |directory: &Directory| match directory {
