@@ -185,6 +185,27 @@ async fn a_stopped_job_keeps_its_disk_through_the_restore_of_a_backup_that_lacks
 }
 
 #[tokio::test]
+async fn new_servers_learn_of_a_stopped_job_and_its_disk_from_its_node() {
+    let mut site = Site::start(2).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    run_as_sticky(&site, &on_disk(&site, "db")).await;
+    site.prints("job stop db", 0, "").await;
+    site.until("db", "its end", |seen| seen.count("complete") == 1).await;
+    site.cluster.kill(0).unwrap();
+    site.cluster.wipe(0).unwrap();
+    site.cluster.spawn(0).unwrap();
+    site.cluster.leader().await.unwrap();
+    site.prints("operator snapshot restore -no-key backup", 0, "").await;
+    site.cluster.until(0, "/v1/operator/snapshot/status", |status| status["Waiting"] == false).await;
+    site.prints("system gc", 0, "").await;
+    site.prints("job status db", 0, "dead (stopped)").await;
+    site.prints("job start -detach db", 0, "").await;
+    await_attention(&site, "`drover job eval db`").await;
+    site.prints("job eval -detach db", 0, "").await;
+    await_rows(&site, "db", &["1", "2"]).await;
+}
+
+#[tokio::test]
 async fn templates_and_logs_on_a_sticky_disk_are_no_data() {
     let site = Site::watchful(2).await;
     let template = block("template", r#"data = "port 80", destination = "local/web.conf""#);

@@ -120,6 +120,41 @@ fn a_stopped_job_and_a_count_of_zero_keep_their_files() {
 }
 
 #[test]
+fn new_servers_keep_a_stopped_job_with_files_that_the_backup_lacks() {
+    for (kind, restore) in KINDS
+        .into_iter()
+        .flat_map(|kind| [(kind, "restore new"), (kind, "silence n1, restore new, wait 40, back n1")])
+    {
+        let mut story = Script::start(0);
+        story.steps("node n1 disk, node n2 disk, ineligible n2, save");
+        story.deploy(&format!("db {kind} writes=start"));
+        let newest = story.deploy(&format!("db {kind} writes=start release=1")).job;
+        story.steps(&format!("stop db, wait 5, {restore}, wait 20"));
+        story.collect();
+        let db = story.see("db");
+        assert!(db.job.stop && db.live().is_empty() && db.condition.is_none(), "{db:?}");
+        assert!(db.job.same_revision(&newest), "{db:?}");
+        story.steps("eligible n2, ineligible n1, start db, eval db, wait 10, eligible n1");
+        runs_on(&mut story, if kind == "migrates" { "n2" } else { "n1" });
+    }
+}
+
+#[test]
+fn a_job_that_new_servers_took_for_stopped_goes_on_when_a_late_node_runs_it() {
+    let mut story = Script::start(0);
+    story.steps("node n1 disk, node n2 disk, ineligible n2, save");
+    story.deploy("db migrates writes=start");
+    story.steps("wait 1, eligible n2, drain n1 10");
+    runs_on(&mut story, "n2");
+    let running = story.see("db").live()[0].id;
+    story.steps("wait 2, silence n2, restore new, wait 15");
+    assert!(story.see("db").job.stop);
+    story.steps("back n2, wait 20");
+    let db = story.see("db");
+    assert!(!db.job.stop && db.live()[0].id == running, "{db:?}");
+}
+
+#[test]
 fn a_stopped_job_without_files_and_ended_batch_work_are_collected() {
     for (words, end) in [("host sticky", "stop db"), ("host sticky writes=start type=batch", "wait 1")] {
         let mut story = Script::start(0);

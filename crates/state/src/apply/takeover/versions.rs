@@ -20,7 +20,7 @@ impl Tx<'_> {
             stored.iter().find(|version| (version.job_modify_index, version.submit_time_ns) == made).cloned();
         let version = stored.unwrap_or_else(|| self.add_version(theirs));
         if self.must_spare(found, &version) {
-            return self.spare(version);
+            return self.spare(found, version);
         }
         if let Some(wanted) = self
             .state
@@ -30,6 +30,8 @@ impl Tx<'_> {
         {
             if wanted.version == version.version {
                 self.note_start(found, &wanted);
+            } else if self.is_spared_as_stopped(&wanted) {
+                self.revise_stopped(found, &version, &wanted);
             } else if self.is_spared(&wanted) {
                 self.keep_newest(&version, &wanted);
             } else {
