@@ -24,6 +24,8 @@ named!(
         NoPathToNode = "no-path-to-node",
         /// The job's index is not the one that the registration enforces.
         JobIndexConflict = "job-index-conflict",
+        /// The version can start without its data, and the request does not accept that.
+        LosesData = "loses-data",
         UnknownJobVersion = "unknown-job-version",
         /// The periodic job is stopped, disabled or parameterized.
         PeriodicInactive = "periodic-inactive",

@@ -28,6 +28,8 @@ pub struct Context<'a> {
     pub url: &'a Url,
     /// The fields of a posted form.
     pub form: Option<&'a Params>,
+    /// The form was refused with [`Interrupt::NeedsConsent`].
+    pub needs_consent: bool,
     pub rights: &'a Rights,
     pub now_ns: i64,
     /// False while this server knows no leader with a majority, and its snapshot may be old.
@@ -61,6 +63,8 @@ pub enum Interrupt {
     Unanswered,
     /// An HTTP status and the reason.
     Refused(u16, String),
+    /// The action would lose data, for this reason. Its page offers to repeat it with the viewer's consent.
+    NeedsConsent(String),
     Redirect(String),
     /// The response to this call is to be saved under this file name.
     Download(Call, String),

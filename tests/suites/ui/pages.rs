@@ -26,6 +26,28 @@ async fn everything_works_without_scripts() {
 }
 
 #[tokio::test]
+async fn a_revert_that_drops_a_sticky_disk_asks_first() {
+    let cluster = site::cluster(1, 1).await;
+    for fields in [json!({}), json!({ "group.EphemeralDisk.Sticky": true })] {
+        cluster.put(0, "/v1/jobs", &job("db", "service", 1, "exec sleep 900", fields)).await.unwrap();
+    }
+    first(&cluster, "job/db/allocations").await;
+    let visitor = Visitor::at(cluster.address(0));
+    let mut form = vec![("do", "job-revert"), ("version", "0"), ("current", "1")];
+    let refused = visitor.post("jobs/db/versions", &form).await;
+    for part in
+        ["ephemeral_disk", "Revert to version 0 without that data", r#"name="accept" value="drops-data""#]
+    {
+        refused.is(409, part);
+    }
+    assert_eq!(cluster.get(0, "/v1/job/db").await.unwrap()["Version"], 1);
+
+    form.push(("accept", "drops-data"));
+    visitor.post("jobs/db/versions", &form).await.is(303, "");
+    assert_eq!(cluster.get(0, "/v1/job/db").await.unwrap()["Version"], 2);
+}
+
+#[tokio::test]
 async fn a_leader_that_lost_its_majority_says_so() {
     let mut cluster = site::cluster(3, 0).await;
     let leader = cluster.leader().await.unwrap();

@@ -62,19 +62,31 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
                 json!({ "Count": count, "Target": { "Group": group }, "Message": "Scaled in the web interface" }),
             )
         }
-        "revert" => {
-            let (version, current): (u64, u64) = (number(cx, "version")?, number(cx, "current")?);
-            put(
-                "/revert",
-                json!({ "JobID": job.id, "JobVersion": version, "EnforcePriorVersion": current }),
-            )?;
-            Ok(url::job(&key))
-        }
+        "revert" => revert(cx, &key),
         "launch" => put("/periodic/force", json!({})),
         "dispatch" => dispatch(cx, job),
         "restart" => restart(cx, &key),
         "acknowledge" => acknowledge(cx, &key),
         _ => Err(unknown(cx)),
+    }
+}
+
+fn revert(cx: &Context, key: &JobKey) -> Result<String, Interrupt> {
+    let (version, current): (u64, u64) = (number(cx, "version")?, number(cx, "current")?);
+    let body = json!({
+        "JobID": key.id(), "JobVersion": version, "EnforcePriorVersion": current,
+        "Accept": Vec::from_iter(cx.posted("accept")),
+    });
+    let call = Call::put(job_target(key, "/revert"), &body);
+    match send(cx, call.clone()) {
+        Err(refusal) if cx.answers.failed_with(&call, ErrorCode::LosesData) => {
+            // The refusal's first line is advice for the command line and the API.
+            let warnings = refusal.reason().split_once('\n').unwrap_or_default().1;
+            Err(Interrupt::NeedsConsent(format!(
+                "Nothing was reverted, because version {version} can start without the job's data:\n{warnings}"
+            )))
+        }
+        sent => sent.map(|_| url::job(key)),
     }
 }
 

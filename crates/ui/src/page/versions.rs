@@ -76,7 +76,12 @@ pub(crate) fn history(cx: &Context, job: &Job) -> Html {
 }
 
 fn revert(cx: &Context, job: &Job, version: &str) -> Html {
-    let command = command_in(&job.namespace, "job revert", &[&job.id, version]);
-    let hidden = [("version", version), ("current", &job.version.to_string())];
-    form::button(cx, &format!("Revert to version {version}"), "job-revert", &hidden, &command)
+    let current = job.version.to_string();
+    let mut hidden = vec![("version", version), ("current", &current)];
+    let (mut label, mut words) = (format!("Revert to version {version}"), "job revert");
+    if cx.needs_consent && cx.field("version") == version {
+        (label, words) = (label + " without that data", "job revert -accept=drops-data");
+        hidden.push(("accept", "drops-data"));
+    }
+    form::button(cx, &label, "job-revert", &hidden, &command_in(&job.namespace, words, &[&job.id, version]))
 }

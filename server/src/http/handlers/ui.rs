@@ -94,7 +94,7 @@ async fn respond(app: &Arc<HttpApp>, request: &Request, url: Url) -> Response {
     }
     let form =
         (request.method != Method::GET).then(|| Params::parse(&String::from_utf8_lossy(&request.body)));
-    let mut visit = Visit { viewer, url, form, absence: None };
+    let mut visit = Visit { viewer, url, form, needs_consent: false, absence: None };
     let acted = match (session::change(&visit).await, &visit.viewer.region) {
         (Ok(None), None) => act(&visit).await,
         (Ok(None), Some(region)) => {
@@ -107,6 +107,9 @@ async fn respond(app: &Arc<HttpApp>, request: &Request, url: Url) -> Response {
     match acted {
         Ok(Some(response)) => response,
         Err(Interrupt::Refused(status, reason)) => page(&visit, Some((status, &reason))).await,
+        Err(Interrupt::NeedsConsent(reason)) => {
+            page(&Visit { needs_consent: true, ..visit }, Some((409, &reason))).await
+        }
         _ => page(&visit, None).await,
     }
 }

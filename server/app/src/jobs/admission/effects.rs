@@ -8,7 +8,7 @@ use api::footprint::{DataUse, Footprint, Use, called_names};
 use api::ingress;
 use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
 use model::job::{Directory, Store};
-use model::{Job, TaskGroup};
+use model::{ErrorCode, Job, TaskGroup};
 use sorting::Inserted;
 use state::State;
 
@@ -46,12 +46,13 @@ pub(crate) fn require_consent(
     let names: BTreeSet<&str> = refused.iter().map(|mistake| mistake.name.as_str()).inserted();
     let (names, texts) =
         (Vec::from_iter(names), refused.iter().map(|mistake| format!("\n* {}", mistake.text)));
-    Err(ApiError::BadRequest(format!(
+    let text = format!(
         "this version can start without its data, so nothing was changed. If that is meant, add -accept={}, or \
          \"Accept\": {names:?} to a request of the API. Its warnings:{}",
         names.join(","),
         String::from_iter(texts)
-    )))
+    );
+    Err(ApiError::BadRequest(text).with_code(ErrorCode::LosesData))
 }
 
 fn drops_own_volume(state: &State, job: &Job) -> bool {

@@ -38,7 +38,8 @@ pub(in crate::http) fn open<'a>(
         if let Some(region) = &viewer.region {
             return regions::socket(&viewer, region).await;
         }
-        let visit = Visit { viewer, url: Url::parse(request.param("page")), form: None, absence: None };
+        let url = Url::parse(request.param("page"));
+        let visit = Visit { viewer, url, form: None, needs_consent: false, absence: None };
         let (input, from_browser) = mpsc::channel(MESSAGES_MAX);
         let (to_browser, output) = mpsc::channel(MESSAGES_MAX);
         let work = match request.path.strip_prefix(PREFIX) {

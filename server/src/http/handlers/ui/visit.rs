@@ -21,6 +21,8 @@ pub(super) struct Visit {
     pub(super) viewer: Viewer,
     pub(super) url: Url,
     pub(super) form: Option<Params>,
+    /// The form's action has asked for the viewer's consent.
+    pub(super) needs_consent: bool,
     /// Why the region that the viewer has chosen gave no page.
     pub(super) absence: Option<Absence>,
 }
@@ -62,6 +64,7 @@ impl Visit {
                         state: &state,
                         url: &self.url,
                         form: self.form.as_ref(),
+                        needs_consent: self.needs_consent,
                         rights: &rights,
                         now_ns,
                         has_leader,
