@@ -121,7 +121,8 @@ impl Checker {
         // A restore can make a canary pass for a member, beside the allocation that still runs as that member.
         let is_released_in_another = || {
             let mut live = state.allocs().filter(|row| row.name == alloc.name && !row.terminal());
-            live.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
+            self.allocs.get(&writer.id).is_some_and(|row| row.create_index < state.restored_index())
+                && live.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
         };
         writer.told.is_some_and(|(_, incarnation)| incarnation == alloc.job_create_index)
             && self.is_since_upgrade(alloc)
