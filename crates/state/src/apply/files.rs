@@ -1,7 +1,6 @@
 //! Stores what the leader has decided about members' files. `state/homes.rs` makes those decisions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::iter::successors;
 use std::sync::Arc;
 
 use model::alloc::Leaving;
@@ -37,12 +36,11 @@ impl Tx<'_> {
     /// wait for files that the writer has removed.
     pub(super) fn pass_files_on(&mut self, writer: AllocId) {
         let Some(writer) = self.state.alloc(writer).cloned() else { return };
-        let line = successors(Some(&writer), |alloc| self.state.alloc(alloc.next_allocation));
         let heirs =
-            line.skip(1).take(Allocation::DISK_LINE_MAX).take_while(|next| next.found_files().is_none());
+            self.state.with_successors(&writer).skip(1).take_while(|next| next.found_files().is_none());
         let mut is_here = true;
         for known in Vec::from_iter(heirs.cloned()) {
-            let mut heir = Allocation::clone(&known);
+            let mut heir = known.clone();
             is_here &= known.node_id == writer.node_id;
             heir.change_files(|files| match is_here {
                 true => {

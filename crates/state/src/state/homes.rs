@@ -176,17 +176,18 @@ impl<'a> Homes<'a> {
     /// The allocation that has to hand the member its disk, if `member.previous` would not.
     pub fn giver_of_disk(&self, member: Member<'_>) -> Option<&'a Allocation> {
         let binding = self.by_files(member, &Directory::Disk)?;
-        let can_give = |alloc: &Allocation| binding.travels || alloc.node_id == binding.node_id;
-        let leads_there = writers::nearest_before(self.state, member.previous)
-            .is_some_and(|writer| writer.id == binding.claim.alloc_id);
-        let heirs = writers::heirs_of(self.state, self.state.alloc(binding.claim.alloc_id)?);
-        let heirs = Vec::from_iter(heirs.take_while(|heir| can_give(heir)));
-        let (last, earlier) = heirs.split_last()?;
-        // After a restore, the allocation to replace may have handed its disk on already.
-        let gives =
-            |previous: &Allocation| can_give(previous) && earlier.iter().all(|heir| heir.id != previous.id);
-        (!leads_there || !self.state.alloc(member.previous).is_some_and(|previous| gives(previous)))
-            .then_some(last)
+        let writer = self.state.alloc(binding.claim.alloc_id)?;
+        let can_give = |alloc: &&Allocation| binding.travels || alloc.node_id == binding.node_id;
+        let heirs = Vec::from_iter(writers::heirs_of(self.state, writer).take_while(can_give));
+        let (holder, former_holders) = heirs.split_last()?;
+        let previous_gives = self.state.alloc(member.previous).is_some_and(|previous| {
+            let nearest = writers::nearest_before(self.state, previous.id);
+            let leads_to_writer = nearest.is_some_and(|nearest| nearest.id == writer.id);
+            // After a restore, the allocation to replace may have handed its disk on already.
+            let has_handed_on = former_holders.iter().any(|former| former.id == previous.id);
+            leads_to_writer && can_give(&&**previous) && !has_handed_on
+        });
+        (!previous_gives).then_some(holder)
     }
 
     /// True for an allocation that waits for a disk which is within reach, but not along its predecessors. A restore has

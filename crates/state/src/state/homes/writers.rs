@@ -1,5 +1,6 @@
 //! Finds the allocation that has last written a member's directory. A member has no row, so its allocations say that.
 
+use std::cmp::max_by_key;
 use std::collections::BTreeMap;
 use std::iter::successors;
 
@@ -16,7 +17,7 @@ pub(super) struct Writers<'a> {
     by_member: BTreeMap<(&'a str, u64), Vec<&'a Allocation>>,
     /// By index, those whose group no longer writes the volume. A group that took it over, as by a new name, follows them.
     by_left_volume: BTreeMap<(Directory, u64), Vec<&'a Allocation>>,
-    /// Those that wait on their nodes for files.
+    /// For each member, the newest allocation that waits on its node for files.
     waiting: BTreeMap<(&'a str, u64), &'a Allocation>,
     has_any_files: bool,
 }
@@ -31,7 +32,8 @@ impl<'a> Writers<'a> {
             let index = alloc.index().unwrap_or(0);
             if !alloc.answers_for_files() {
                 if alloc.occupies() && alloc.files.as_ref().is_some_and(|files| !files.expected.is_empty()) {
-                    writers.waiting.insert((&alloc.task_group, index), alloc);
+                    let newest = writers.waiting.entry((&alloc.task_group, index)).or_insert(alloc);
+                    *newest = max_by_key(*newest, alloc, |one| one.create_index);
                 }
                 continue;
             }
@@ -97,6 +99,17 @@ impl<'a> Writers<'a> {
     }
 }
 
+impl State {
+    /// The allocation, and those that have replaced it in turn, as far as a disk is handed on.
+    pub(crate) fn with_successors<'a>(
+        &'a self,
+        first: &'a Allocation,
+    ) -> impl Iterator<Item = &'a Allocation> {
+        let line = successors(Some(first), |alloc| self.alloc(alloc.next_allocation).map(|next| &**next));
+        line.take(Allocation::DISK_LINE_MAX)
+    }
+}
+
 /// The allocation with this id, or else the nearest one before it, that answers for its member's files.
 pub(super) fn nearest_before(state: &State, id: AllocId) -> Option<&Allocation> {
     let line = successors(state.alloc(id), |alloc| state.alloc(alloc.previous_allocation));
@@ -105,17 +118,13 @@ pub(super) fn nearest_before(state: &State, id: AllocId) -> Option<&Allocation> 
 
 /// The writer, and those of its successors that may have taken its disk over without answering for it.
 pub(super) fn heirs_of<'a>(state: &'a State, writer: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
-    let next = |alloc: &&Allocation| {
-        let next = &**state.alloc(alloc.next_allocation)?;
-        (next.has_lasting_disk() && !next.answers_for_files()).then_some(next)
-    };
-    successors(Some(writer), next).take(Allocation::DISK_LINE_MAX)
+    let inherits = |alloc: &Allocation| alloc.has_lasting_disk() && !alloc.answers_for_files();
+    state.with_successors(writer).take_while(move |alloc| alloc.id == writer.id || inherits(alloc))
 }
 
 /// True if a further attempt at the writer's batch work runs, or is to come.
 pub(super) fn is_continued(state: &State, job: &Job, writer: &Allocation) -> bool {
-    let attempts = successors(Some(writer), |alloc| state.alloc(alloc.next_allocation).map(|next| &**next));
-    let mut attempts = attempts.take(Allocation::DISK_LINE_MAX);
+    let mut attempts = state.with_successors(writer);
     !job.stop && job.status != JobStatus::Dead && attempts.any(|alloc| !alloc.terminal() || alloc.is_of(job))
 }
 
