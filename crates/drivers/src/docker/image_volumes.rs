@@ -35,7 +35,7 @@ pub(super) struct KeptPath {
 }
 
 /// A mount that the job has asked for, and that lasts longer than the container.
-struct JobMount {
+pub(super) struct JobMount {
     /// A directory of the machine, or the name of a volume of the engine.
     source: PathBuf,
     target: PathBuf,
@@ -65,7 +65,7 @@ fn declared<'a>(paths: impl Iterator<Item = &'a String>) -> Declared {
 }
 
 /// Each target, with its mount if that lasts. A tmpfs does not, nor does an overlay of Podman.
-fn targets(host: &HostConfig) -> Vec<(PathBuf, Option<JobMount>)> {
+pub(super) fn targets(host: &HostConfig) -> Vec<(PathBuf, Option<JobMount>)> {
     let entry = |source: Option<&str>, target: &str, is_read_only| {
         let target = in_container(target);
         (target.clone(), source.map(|source| JobMount { source: source.into(), target, is_read_only }))

@@ -48,9 +48,7 @@ pub(super) fn add_dev(host: &mut HostConfig) {
 }
 
 fn has_target(host: &HostConfig, wanted: &str) -> bool {
-    let binds = host.binds.iter().flatten().filter_map(|bind| bind.split(':').nth(1));
-    let mut targets = binds.chain(host.mounts.iter().flatten().filter_map(|mount| mount.target.as_deref()));
-    targets.any(|target| flatten(Path::new(target)) == Path::new(wanted))
+    super::image_volumes::targets(host).iter().any(|(target, _)| target == Path::new(wanted))
 }
 
 fn allowed_name(name: &str, settings: &Settings) -> Result<String, ContainerError> {
