@@ -67,9 +67,15 @@ pub(super) fn keeps_earlier(
         Some(Reconcile::KeepReplacement) => false,
         _ if runs(earlier) != runs(later) => runs(earlier),
         Some(Reconcile::LongestRunning) => started(earlier) <= started(later),
+        // Of two that have written files, the stand-in has the newer ones.
+        _ if has_written(earlier) || has_written(later) => !has_written(later),
         _ if serves(state, earlier) != serves(state, later) => serves(state, earlier),
         _ => score(state, job, group, earlier, surplus) >= score(state, job, group, later, surplus),
     }
+}
+
+fn has_written(alloc: &Allocation) -> bool {
+    alloc.found_files().is_some_and(|found| alloc.kept_directories().any(|kept| found.contains(&kept)))
 }
 
 pub(super) fn has_been_away(alloc: &Allocation) -> bool {

@@ -23,7 +23,14 @@ impl Tx<'_> {
             let Some(old) = self.state.alloc_on(node_id, update.id).cloned() else {
                 continue;
             };
-            let alloc = self.reported(&old, update);
+            let mut alloc = self.reported(&old, update);
+            if old.client_status == ClientStatus::Unknown
+                && alloc.client_status == ClientStatus::Running
+                && !alloc.terminal()
+            {
+                // It may go on with its files for months, so a release from its absence must not last.
+                alloc.change_files(|files| files.given_up.clear());
+            }
             if let Some(services) = update.services.as_ref().filter(|_| !alloc.client_status.terminal()) {
                 self.set_services(&alloc, services);
                 // A check that passes may be all that another job waits for.

@@ -76,6 +76,9 @@ impl Checker {
             };
             let started =
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
+            let has_files = |alloc: &Allocation| {
+                alloc.found_files().is_some_and(|found| !found.is_empty()) && !crate::job::is_cache(group)
+            };
             let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
                 _ if !same_tasks(&first.job, job) && verdict(second).is_none() => continue,
                 _ if !same_tasks(&first.job, job) => serves(state, first) && !serves(state, second),
@@ -83,6 +86,7 @@ impl Checker {
                 Some(Reconcile::KeepOriginal) => true,
                 Some(Reconcile::KeepReplacement) => false,
                 Some(Reconcile::LongestRunning) => started(first) <= started(second),
+                _ if has_files(first) || has_files(second) => !has_files(second),
                 _ if serves(state, first) != serves(state, second) => serves(state, first),
                 _ if liked(first) != liked(second) && group.count == 1 => liked(first),
                 _ => continue,

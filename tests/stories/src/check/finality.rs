@@ -92,7 +92,12 @@ impl Checker {
         let Some(job) = job else {
             let endless =
                 matches!(ledger.jobs.get(id).map(|job| &job.kind), Some(JobType::Service | JobType::System));
-            if endless && !ledger.stopped.contains(id) {
+            // New servers register a job as stopped if its nodes only have its files.
+            let is_stopped_by_restore =
+                |job: &Job| job.stop && job.origin.iter().any(|origin| origin.cause == Cause::Restore);
+            let is_stopped =
+                ledger.stopped.contains(id) || ledger.jobs.get(id).is_some_and(is_stopped_by_restore);
+            if endless && !is_stopped {
                 self.broken(
                     "FailedStaysFailed",
                     "a service that was not stopped is collected",

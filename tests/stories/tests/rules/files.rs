@@ -62,6 +62,28 @@ fn one_command_ends_the_wait_at_once() {
 }
 
 #[test]
+fn a_stand_in_with_files_stays_when_the_released_original_returns() {
+    for kind in KINDS {
+        let mut story = beside_an_empty_node(&format!("{kind} writes=start lost_after=900 likes=n1"));
+        story.steps("silence n1, wait 15, release db");
+        runs_on(&mut story, "n2");
+        story.steps("wait 10, back n1, wait 10");
+        assert_eq!(story.see("db").nodes(), ["n2"], "{kind}");
+    }
+}
+
+#[test]
+fn a_release_ends_when_the_original_returns_and_goes_on() {
+    for kind in KINDS {
+        let mut story = beside_an_empty_node(&format!("{kind} writes=start lost_after=900"));
+        story.steps("ineligible n2, silence n1, wait 15, release db, wait 5, back n1, wait 5, eligible n2");
+        runs_on(&mut story, "n1");
+        story.steps("stop db, wait 5, die n1, wait 15, start db");
+        waits(&mut story);
+    }
+}
+
+#[test]
 fn a_member_without_files_and_a_cache_fail_over() {
     let caches = ["host", "sticky", "migrates", "brings"].map(|kind| format!("{kind} writes=start cache"));
     for words in caches.iter().map(String::as_str).chain(KINDS).chain(["host=read-only writes=start"]) {
