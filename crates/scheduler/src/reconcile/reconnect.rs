@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::job::Reconcile;
+use model::job::{Directory, Reconcile};
 use model::{AllocId, Allocation, ClientStatus, Job, Node, TaskGroup};
 
 use super::ReconcileInput;
@@ -36,6 +36,13 @@ pub(super) fn keeps_earlier(
             || !alloc.is_of(job) && (state.node(alloc.node_id).is_some_and(excluded) || crowds())
     };
     let follows_disconnect = has_been_away(earlier) || has_been_away(later);
+    let reconcile = group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref());
+    let prefers_original = matches!(reconcile, Some(Reconcile::KeepOriginal | Reconcile::LongestRunning));
+    // A stand-in that began without the member's files has the only copy of what clients have written since.
+    let has_only_copy = written(later).any(|directory| !later.expects_files_in(&directory));
+    if follows_disconnect && !prefers_original && has_only_copy && serves(state, later) {
+        return false;
+    }
     // A promoted canary and its predecessor, after yet another version: the update must not begin with an outage.
     let are_left_over = !follows_disconnect && !earlier.is_of(job) && !later.is_of(job);
     // Only the update may take a place out of service, because it keeps to the group's budget.
@@ -62,7 +69,8 @@ pub(super) fn keeps_earlier(
     }
     let started = |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
     let runs = |alloc: &Allocation| alloc.client_status == ClientStatus::Running;
-    match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
+    let has_written = |alloc| written(alloc).next().is_some();
+    match reconcile {
         Some(Reconcile::KeepOriginal) => true,
         Some(Reconcile::KeepReplacement) => false,
         _ if runs(earlier) != runs(later) => runs(earlier),
@@ -74,8 +82,8 @@ pub(super) fn keeps_earlier(
     }
 }
 
-fn has_written(alloc: &Allocation) -> bool {
-    alloc.found_files().is_some_and(|found| alloc.kept_directories().any(|kept| found.contains(&kept)))
+fn written(alloc: &Allocation) -> impl Iterator<Item = Directory> {
+    alloc.kept_directories().filter(|kept| alloc.found_files().is_some_and(|found| found.contains(kept)))
 }
 
 pub(super) fn has_been_away(alloc: &Allocation) -> bool {
