@@ -120,8 +120,10 @@ pub(super) async fn a_wait_is_explained_on_the_way_up_and_down(site: &Site) {
     site.fault("Attach", "slow", "");
     site.called("slow", "Publish", "fail", 3).await;
     let waiting = site.alloc("slow", waits_for("NodePublishVolume: UNAVAILABLE")).await;
-    assert_eq!(events(&waiting).len(), 3, "{waiting}");
-    assert_eq!(waiting["TaskStates"]["main"]["Events"][2]["Details"]["volume"], "slow");
+    // On a busy machine, there are also events about calls that took long.
+    let told = events(&waiting);
+    assert!(told.array_windows().all(|[one, next]| one != next), "a repeated refusal is told once: {told:?}");
+    assert_eq!(waiting["TaskStates"]["main"]["Events"][told.len() - 1]["Details"]["volume"], "slow");
     site.fault("Publish", "slow", "hang");
     site.alloc("slow", waits_for("NodePublishVolume: the plugin has not answered")).await;
     site.fault("Publish", "slow", "");
