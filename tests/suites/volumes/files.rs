@@ -80,6 +80,15 @@ async fn a_writer_waits_for_its_node_until_its_claim_is_deleted() {
 }
 
 #[tokio::test]
+async fn a_drain_says_once_that_a_protected_writer_stays() {
+    let site = two_nodes().await;
+    site.deploy(&on_volume(&site, "db", "", "echo row >>rows").with("protected = true")).await;
+    await_claim(&site, "db").await;
+    let (_, printed) = site.command("node drain -enable -yes -detach client1").await;
+    assert!(printed.contains("stays on this node") && printed.matches("Warning").count() == 1, "{printed}");
+}
+
+#[tokio::test]
 async fn a_writer_goes_on_where_its_files_have_been_copied_to() {
     let site = two_nodes().await;
     site.deploy(&on_volume(&site, "db", "", "echo row >>rows")).await;

@@ -40,7 +40,9 @@ pub(crate) async fn foretell(
             return false;
         }
     };
-    let stopped = outlook.moves.iter().filter(|one| one.from == node && one.to.is_empty());
+    // The warning about its data says all about a member that stays for that data.
+    let stays = |one: &Move| one.pinned_by.is_some() && !is_unprotected(&one.job_id);
+    let stopped = outlook.moves.iter().filter(|one| one.from == node && one.to.is_empty() && !stays(one));
     let stopped: BTreeSet<_> = stopped.map(|one| (&one.namespace, &one.job_id, &one.group)).inserted();
     for Unplaced { namespace, job_id, group, .. } in &outlook.unplaced {
         if stopped.contains(&(namespace, job_id, group)) {
