@@ -138,8 +138,13 @@ pub(super) fn of_plan(failed: &Option<BTreeMap<String, Metric>>) -> Vec<String> 
     let failed = failed.iter().flatten().map(|(group, metric)| {
         let lines = commands::view::metric::lines(metric, "");
         let reasons = Vec::from_iter(lines.iter().map(|line| line.trim_start_matches("* "))).join("; ");
-        let advice =
-            if metric.lacks_drivers() { "enable the driver on a node" } else { "add a node that fits" };
+        let advice = if metric.lacks_drivers() {
+            "enable the driver on a node"
+        } else if reasons.contains("reserved port collision") {
+            "if the port is that of the job's task on Nomad, set client.reserve_listening_ports = false while both run"
+        } else {
+            "add a node that fits"
+        };
         format!("group {group:?} finds no place ({reasons}); {advice}")
     });
     failed.collect()
@@ -184,6 +189,13 @@ pub(super) fn cautions(job: &Job) -> impl Iterator<Item = &'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_that_nomads_task_holds_is_explained() {
+        let metric = json!({"DimensionExhausted": {"network: reserved port collision main=5432": 1}});
+        let told = of_plan(&Some(decode(&json!({"db": metric})).unwrap())).concat();
+        assert!(told.contains("main=5432") && told.contains("reserve_listening_ports"), "{told}");
+    }
 
     #[test]
     fn no_caution_hides_another() {
