@@ -118,11 +118,12 @@ impl Checker {
             earlier.any(|id| id == writer.id)
                 && self.allocs.get(&writer.id).is_some_and(|row| !has_succeeded(row))
         };
-        // A restore can make a canary pass for a member, beside the allocation that still runs as that member.
+        // A restore can make a canary pass for a member, beside the allocation that went on as that member.
         let is_released_in_another = || {
-            let mut live = state.allocs().filter(|row| row.name == alloc.name && !row.terminal());
+            let stands_for_member = |row: &Allocation| !row.terminal() || row.id == alloc.previous_allocation;
+            let mut others = state.allocs().filter(|row| row.name == alloc.name && stands_for_member(row));
             self.allocs.get(&writer.id).is_some_and(|row| row.create_index < state.restored_index())
-                && live.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
+                && others.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
         };
         writer.told.is_some_and(|(_, incarnation)| incarnation == alloc.job_create_index)
             && self.is_since_upgrade(alloc)

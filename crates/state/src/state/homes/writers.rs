@@ -128,9 +128,15 @@ pub(super) fn is_continued(state: &State, job: &Job, writer: &Allocation) -> boo
     !job.stop && job.status != JobStatus::Dead && attempts.any(|alloc| !alloc.terminal() || alloc.is_of(job))
 }
 
-/// The newest counts, unless it has given way to the one that it was to replace. No time or later index of a row can
+/// The newest counts, unless it has given way to one that it was to replace. No time or later index of a row can
 /// tell, because the servers also change allocations that have long ended.
 fn recency(state: &State, alloc: &Allocation) -> (bool, bool, u64) {
     let runs = !alloc.terminal() && state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
-    (runs, alloc.leaving() != Some(Leaving::Reconnected), alloc.create_index)
+    (runs, !has_given_way_to_earlier(state, alloc), alloc.create_index)
+}
+
+/// A reconnection stops the original or its stand-in for the same reason. The earlier one has won only if no allocation
+/// of the later one's line went on.
+fn has_given_way_to_earlier(state: &State, alloc: &Allocation) -> bool {
+    state.with_successors(alloc).all(|one| one.leaving() == Some(Leaving::Reconnected))
 }
