@@ -147,6 +147,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_tmpfs_of_the_job_is_not_mounted_over() {
+        let tmpfs = Some([("/dev/".to_owned(), String::new())].into());
+        let (mut own, mut plain) = (HostConfig { tmpfs, ..HostConfig::default() }, HostConfig::default());
+        add_dev(&mut own);
+        add_dev(&mut plain);
+        assert_eq!((own.binds, plain.binds), (None, Some(vec!["/dev:/dev".to_owned()])));
+    }
+
+    #[test]
     fn paths_stay_inside_unless_the_operator_allows_more() {
         let dirs = workdir::AllocDir::at("/data/allocs/1".into()).task("t");
         let task = TaskConfig { dirs, ..TaskConfig::default() };
