@@ -22,6 +22,9 @@ impl Checker {
         else {
             return;
         };
+        if self.passed_over_for_a_disk(alloc).any(|other| other.client_status == ClientStatus::Failed) {
+            return;
+        }
         let policy = previous.job.task_groups[0].reschedule_policy.as_ref();
         let since_ns = previous.status_changes.last().map_or(now_ns, |change| change.time_ns);
         if policy.is_none_or(|policy| !policy.unlimited && policy.attempts == 0) {

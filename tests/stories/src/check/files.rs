@@ -63,6 +63,18 @@ impl Checker {
         Some(self.files.writers.get(&(alloc.name.clone(), directory.clone()))?.id)
     }
 
+    /// An allocation that expects a disk names its giver as the previous one. It may then be taking the place of one of
+    /// these instead, which have no successor.
+    pub(super) fn passed_over_for_a_disk(&self, alloc: &Allocation) -> impl Iterator<Item = &Allocation> {
+        self.allocs.values().map(|other| &**other).filter(move |other| {
+            alloc.expects_files_in(&Directory::Disk)
+                && (&other.name, other.job_create_index) == (&alloc.name, alloc.job_create_index)
+                && ![alloc.id, alloc.previous_allocation].contains(&other.id)
+                && other.next_allocation.is_nil()
+                && !is_canary(other)
+        })
+    }
+
     pub(super) fn note_told_files(&mut self, state: &State) {
         if !state.has_level(FeatureLevel::KNOWN) {
             self.files.raised_index = state.index();

@@ -146,7 +146,6 @@ impl Checker {
                     && !state.allocs_of_job(&alloc.job_key()).any(|other| {
                         other.name == alloc.name && other.job_version == alloc.job_version && is_wanted(other)
                     })
-                    && !has_given_way_to_files(state, alloc)
                     && !Excuse::PromotedBefore.covers(self.allocs.values().any(|other| {
                         other.name == alloc.name
                             && self.canaries.contains(&other.id)
@@ -168,6 +167,7 @@ impl Checker {
                 job.kind == JobType::Service
                     && is_of(job, alloc)
                     && previous.is_some_and(|previous| older(previous))
+                    && self.passed_over_for_a_disk(alloc).all(older)
                     && !Excuse::FailedCount.covers(fills())
                     && !Excuse::FailedRevert
                         .covers(failed_without_unhealthy && self.finality.is_reverted_to(job))
@@ -211,19 +211,4 @@ fn is_cut_off(alloc: &Allocation) -> bool {
     let drained =
         alloc.desired_status == DesiredStatus::Stop && alloc.desired_transition.migrate == Some(true);
     begun && drained && alloc.next_allocation.is_nil()
-}
-
-/// True if the allocation was replaced while its node was away, and the stand-in has written files of its own since. The
-/// member has been updated then, and going back would lose those files.
-fn has_given_way_to_files(state: &State, alloc: &Allocation) -> bool {
-    let has_own_files = |other: &Allocation| {
-        other.found_files().into_iter().flatten().any(|directory| !other.expects_files_in(directory))
-    };
-    !alloc.status_changes.is_empty()
-        && state.allocs_of_job(&alloc.job_key()).any(|other| {
-            other.name == alloc.name
-                && other.create_index > alloc.create_index
-                && is_wanted(other)
-                && has_own_files(other)
-        })
 }

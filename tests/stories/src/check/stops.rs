@@ -46,6 +46,17 @@ impl<'a> GroupPlan<'a> {
         self.plan.stops.iter().any(|stop| stop.alloc_id == alloc.id)
     }
 
+    /// True if a later allocation of this name serves, and has the only copy of files that it has written.
+    fn has_stand_in_with_own_files(&self, alloc: &Allocation) -> bool {
+        let has_own_files = |other: &Allocation| {
+            other.found_files().into_iter().flatten().any(|directory| !other.expects_files_in(directory))
+        };
+        let mut later = self
+            .staying()
+            .filter(|other| other.name == alloc.name && other.create_index > alloc.create_index);
+        later.any(|other| serves(self.state, other) && has_own_files(other))
+    }
+
     fn successor(&self, alloc: &Allocation) -> Option<&'a Placement> {
         self.placements().find(|placed| placed.previous == alloc.id)
     }
@@ -76,7 +87,7 @@ impl Checker {
                 None
             } else if !on_every_node(job)
                 && self.has_rival_after_disconnect(alloc)
-                && !planned.is_out_of_service(&place(alloc))
+                && (!planned.is_out_of_service(&place(alloc)) || planned.has_stand_in_with_own_files(alloc))
             {
                 // The other one serves on, so this is no update.
                 continue;
