@@ -164,6 +164,7 @@ impl Checker {
                     self.note_availability(state, before.as_deref(), alloc, machines);
                     has_taken |= self.note_taken(state, before.as_deref(), alloc);
                     self.note_finality(state, before.as_deref(), alloc);
+                    self.promotion_keeps_disks(state, before.as_deref(), alloc);
                     self.note_convergence(state, before.as_deref(), alloc);
                     self.start_has_waited(state, before.as_deref(), alloc);
                     self.move_was_asked(state, before.as_deref(), alloc, now_ns);

@@ -41,7 +41,7 @@ impl World {
         // After a restore, a node brings back the holds that the backup lacks.
         let is_late = |world: &World| {
             let mut connected = world.machines.iter().filter(|machine| machine.connected());
-            connected.any(|machine| world.state.node(machine.id).is_some_and(|node| node.owes_inventory))
+            connected.any(|machine| world.state.node(machine.id).is_none_or(|node| node.owes_inventory))
         };
         for _ in 0..3 {
             if is_late(self) {

@@ -63,6 +63,7 @@ impl Tx<'_> {
             self.put_alloc(alloc, false);
             if has_other_files {
                 self.pass_files_on(update.id);
+                self.recall_canaries_without_files(update.id);
             }
         }
         let mut number = 0;

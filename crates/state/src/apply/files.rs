@@ -54,6 +54,33 @@ impl Tx<'_> {
         }
     }
 
+    /// Has the scheduler place the writer's canaries again, if they began before its first files and cannot reach them. A
+    /// promotion would put them in the member's place.
+    pub(super) fn recall_canaries_without_files(&mut self, writer: AllocId) {
+        let state = &*self.state;
+        let Some(writer) = state.alloc(writer).filter(|writer| !writer.is_canary()) else { return };
+        let deployment = state.job(&writer.job_key()).and_then(|job| state.open_deployment(job));
+        let Some(group) = deployment.and_then(|one| one.task_groups.get(&writer.task_group)) else { return };
+        let can_reach = |canary: &Allocation, directory: &Directory| match directory {
+            Directory::Disk => false,
+            Directory::Volume(name) => {
+                canary.node_id == writer.node_id
+                    || state.node(canary.node_id).is_some_and(|node| node.filled_volumes.contains(name))
+            }
+        };
+        let canaries = group.placed_canaries.iter().filter_map(|id| state.alloc(*id)).filter(|canary| {
+            (&canary.name, canary.job_create_index) == (&writer.name, writer.job_create_index)
+                && canary.is_canary()
+                && !canary.terminal()
+                && canary
+                    .kept_directories()
+                    .any(|kept| writer.has_files_in(&kept) && !can_reach(canary, &kept))
+        });
+        for canary in Vec::from_iter(canaries.cloned()) {
+            self.place_again(&canary);
+        }
+    }
+
     /// True if a predecessor has written files since the allocation was placed, as many programs do when they stop.
     pub(super) fn has_missed_files(&self, alloc: &Allocation) -> bool {
         let mut assumed_empty = alloc.files.iter().flat_map(|files| &files.assumed_empty);
@@ -85,12 +112,13 @@ impl Tx<'_> {
             })
     }
 
-    /// Stops an allocation of which its node has never heard, and has the scheduler fill its predecessor's place again.
+    /// Stops an allocation that is not yet its member's writer, and has the scheduler fill its predecessor's place again.
     pub(super) fn place_again(&mut self, alloc: &Allocation) {
         let mut stopped = Allocation { modify_time_ns: self.now_ns, ..alloc.clone() };
         self.note_leaving(&mut stopped, Leaving::NotNeeded);
         stopped.desired_status = DesiredStatus::Stop;
-        stopped.desired_description = "alloc is placed again, because its predecessor has left files".into();
+        stopped.desired_description =
+            "alloc is placed again, because its predecessor has written files".into();
         self.put_alloc(stopped, true);
         let previous = self.state.alloc(alloc.previous_allocation);
         if let Some(previous) = previous.filter(|previous| previous.next_allocation == alloc.id) {

@@ -6,7 +6,7 @@ use model::job::Directory;
 use model::{AllocId, Allocation, FeatureLevel, JobType};
 use state::State;
 
-use super::{Checker, Excuse, describe, has_succeeded, is_canary, on_every_node};
+use super::{Checker, Excuse, describe, has_succeeded, is_canary, is_wanted, on_every_node};
 
 pub(crate) const PROMISE: &str = "NoEmptyStart";
 
@@ -118,6 +118,34 @@ impl Checker {
         // A canary that has the member's files changes nothing about them, and may be given up.
         if !(is_canary(alloc) && has_files) {
             self.files.writers.insert(key, Writer { id: alloc.id, told: None });
+        }
+    }
+
+    /// A canary has begun with an empty disk, so it may not take the place of a member that has files by now.
+    pub(super) fn promotion_keeps_disks(
+        &mut self,
+        state: &State,
+        before: Option<&Allocation>,
+        alloc: &Allocation,
+    ) {
+        let is_promoted = before.is_some_and(is_canary) && !is_canary(alloc) && is_wanted(alloc);
+        let has_files = |member: &Allocation| {
+            (&member.name, member.job_create_index) == (&alloc.name, alloc.job_create_index)
+                && member.create_index < alloc.create_index
+                && !is_canary(member)
+                && is_wanted(member)
+                && member.found_files().is_some_and(|found| found.contains(&Directory::Disk))
+                && !self.files.released.contains(&member.id)
+        };
+        if is_promoted
+            // A restore takes canaries over as members.
+            && alloc.create_index > state.restored_index()
+            && self.is_since_upgrade(alloc)
+            && directories_of(alloc).contains(&Directory::Disk)
+            && !crate::job::is_cache(&alloc.job.task_groups[0])
+            && state.allocs_of_job(&alloc.job_key()).any(|member| has_files(member))
+        {
+            self.broken(PROMISE, "a canary with an empty disk is promoted over its member", describe(alloc));
         }
     }
 

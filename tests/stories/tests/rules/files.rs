@@ -188,6 +188,22 @@ fn a_stopped_job_without_files_and_ended_batch_work_are_collected() {
 }
 
 #[test]
+fn a_canary_is_not_promoted_over_files_that_are_younger_than_it() {
+    for kind in ["sticky", "migrates"] {
+        let mut story = Script::start(0);
+        story.step("node n1 disk");
+        story.deploy(&format!("db {kind} writes=late canary=1"));
+        let member = story.see("db").live_ids();
+        story.run(&format!("db {kind} writes=late canary=1 release=2"));
+        story.until("db", "its canary", |db| db.allocs.len() == 2);
+        story.steps("wait 6, promote db");
+        let db = story.see("db");
+        assert_eq!(db.live_ids(), member, "{kind}");
+        assert!(db.waits.contains("Remove canary"), "{kind}: {}", db.waits);
+    }
+}
+
+#[test]
 fn a_canary_does_not_begin_with_an_empty_disk() {
     let mut story = beside_an_empty_node("sticky writes=start canary=1 auto_promote");
     story.run("db sticky writes=start canary=1 auto_promote release=2");
