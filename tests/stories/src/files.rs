@@ -146,7 +146,8 @@ impl World {
             let disk = self.files.disks.get_mut(&id);
             let has_begun = disk.as_ref().map_or(source.has_begun(), |disk| disk.has_begun);
             if let Some(disk) = disk.filter(|disk| is_at_hand && disk.has_files) {
-                disk.has_files = !is_here;
+                // An agent whose line has left its node downloads the rest, also from itself, and so leaves a copy.
+                disk.has_files = !is_here || has_missed_one;
                 self.write(at, alloc.id, &Directory::Disk);
                 return true;
             }
