@@ -84,8 +84,15 @@ impl Checker {
             }
             let deployed =
                 self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
+            let is_unknown = |alloc: &Allocation| alloc.client_status == ClientStatus::Unknown;
+            // Another job's allocation that may still run keeps a volume for one writer.
+            let awaits_volume = |alloc: &Allocation| {
+                alloc.client_status == ClientStatus::Pending
+                    && has_csi_volume(alloc)
+                    && state.allocs().any(|other| is_unknown(other) && has_csi_volume(other))
+            };
             let troubled =
-                allocs().any(|alloc| has_failed(alloc) || alloc.client_status == ClientStatus::Unknown);
+                allocs().any(|alloc| has_failed(alloc) || is_unknown(alloc) || awaits_volume(alloc));
             let surges = allocs().any(|alloc| alloc.surges() && is_wanted(alloc));
             if !Excuse::NotAtRest.covers(!deployed || troubled || surges || job.hold.is_some()) {
                 self.runs_what_it_asks_for(state, job, machines);
@@ -174,4 +181,8 @@ fn amiss(
     } else {
         None
     }
+}
+
+fn has_csi_volume(alloc: &Allocation) -> bool {
+    alloc.group().is_some_and(|group| group.volumes.values().any(|volume| volume.kind == "csi".into()))
 }
