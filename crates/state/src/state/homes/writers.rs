@@ -135,8 +135,8 @@ fn recency(state: &State, alloc: &Allocation) -> (bool, bool, u64) {
     (runs, !has_given_way_to_earlier(state, alloc), alloc.create_index)
 }
 
-/// A reconnection stops the original or its stand-in for the same reason. The earlier one has won only if no allocation
-/// of the later one's line went on.
+/// A reconnection gives the same reason whether it stops the earlier or the later of two allocations. So an earlier one has
+/// won only if this allocation and all its successors were stopped for that reason.
 fn has_given_way_to_earlier(state: &State, alloc: &Allocation) -> bool {
     state.with_successors(alloc).all(|one| one.leaving() == Some(Leaving::Reconnected))
 }
