@@ -204,6 +204,16 @@ fn a_canary_is_not_promoted_over_files_that_are_younger_than_it() {
 }
 
 #[test]
+fn a_restore_does_not_take_the_disk_of_a_stopped_canary_for_that_of_its_member() {
+    let mut story = beside_an_empty_node("sticky writes=end canary=1");
+    story.steps("save, ineligible n1");
+    story.run("db sticky writes=end canary=1 release=2");
+    story.steps("wait 2, eligible n1, stop db, wait 2, restore, wait 10");
+    story.run("db sticky writes=end release=3");
+    runs_on(&mut story, "n1");
+}
+
+#[test]
 fn a_canary_does_not_begin_with_an_empty_disk() {
     let mut story = beside_an_empty_node("sticky writes=start canary=1 auto_promote");
     story.run("db sticky writes=start canary=1 auto_promote release=2");

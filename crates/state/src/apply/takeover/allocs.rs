@@ -117,9 +117,11 @@ impl Tx<'_> {
         };
         // Servers of the previous release would drop this.
         alloc.files.take_if(|_| !self.has_rule(Rule::FilesBindMembers));
-        // The canary of a later deployment may have been promoted, so it competes for its name.
+        // The canary of a later deployment may have been promoted, so it competes for its name. A stop would have told its
+        // node of that promotion, so the files of a stopped canary are not the member's.
+        let is_stopped = alloc.desired_status != DesiredStatus::Run && self.has_rule(Rule::FilesBindMembers);
         if let Some(status) = &mut alloc.deployment_status {
-            status.canary &= self.state.deployment(alloc.deployment_id).is_some();
+            status.canary &= is_stopped || self.state.deployment(alloc.deployment_id).is_some();
         }
         Some(alloc)
     }
