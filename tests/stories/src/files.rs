@@ -137,6 +137,8 @@ impl World {
         {
             return true;
         }
+        // A clone has a disk of its own, which this model does not tell from that of its twin.
+        let has_twin = self.machines.iter().filter(|machine| machine.id == alloc.node_id).count() > 1;
         let (mut id, mut has_missed_one) = (alloc.previous_allocation, false);
         while let Some(source) =
             self.state.alloc(id).or(self.files.disks.get(&id).map(|disk| &disk.alloc)).cloned()
@@ -147,7 +149,7 @@ impl World {
             let has_begun = disk.as_ref().map_or(source.has_begun(), |disk| disk.has_begun);
             if let Some(disk) = disk.filter(|disk| is_at_hand && disk.has_files) {
                 // An agent whose line has left its node downloads the rest, also from itself, and so leaves a copy.
-                disk.has_files = !is_here || has_missed_one;
+                disk.has_files = !is_here || has_missed_one || has_twin;
                 self.write(at, alloc.id, &Directory::Disk);
                 return true;
             }

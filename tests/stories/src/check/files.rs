@@ -158,11 +158,11 @@ impl Checker {
             earlier.any(|id| id == writer.id)
                 && self.allocs.get(&writer.id).is_some_and(|row| !has_succeeded(row))
         };
-        // A restore can make a canary pass for a member, beside the allocation that went on as that member.
+        // A restore, or a promotion that a revert follows, makes a canary a member beside the allocation that goes on.
         let is_released_in_another = || {
             let stands_for_member = |row: &Allocation| !row.terminal() || row.id == alloc.previous_allocation;
             let mut others = state.allocs().filter(|row| row.name == alloc.name && stands_for_member(row));
-            self.allocs.get(&writer.id).is_some_and(|row| row.create_index < state.restored_index())
+            self.canaries.contains(&writer.id)
                 && others.any(|row| row.id != alloc.id && self.files.released.contains(&row.id))
         };
         writer.told.is_some_and(|(_, incarnation)| incarnation == alloc.job_create_index)
