@@ -119,7 +119,9 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
     signs.extend(
         missing.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::CannotStart, reason) }),
     );
-    let disk_wait = live().find_map(|alloc| super::homes::disk_wait(state, job, alloc));
+    let disk_wait = live()
+        .filter(|alloc| alloc.files.is_some())
+        .find_map(|alloc| super::homes::disk_wait(state, job, alloc));
     signs.extend(
         disk_wait.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::AwaitsDisk, reason) }),
     );
@@ -135,8 +137,10 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         Some(Sign { patience_ns: 0, occurrence, ..Sign::new(kind, reason) })
     };
     signs.extend(of_newest(ConditionKind::DiskLost, lost_disk));
+    // Nodes report such files only for groups with data, so the events of other jobs need no search.
+    let has_data = || live().next().is_some() && job.task_groups.iter().any(|group| !group.data().is_empty());
     // A server of the previous release cannot store this kind.
-    if state.feature_level() >= FeatureLevel::RELEASE_0_7 {
+    if state.feature_level() >= FeatureLevel::RELEASE_0_7 && has_data() {
         signs.extend(of_newest(ConditionKind::FilesUnkept, unkept_files));
     }
     Some(signs)

@@ -123,7 +123,7 @@ impl<'a> Homes<'a> {
             };
             homes.push((directory, home));
         }
-        if group.ephemeral_disk.sticky || group.ephemeral_disk.migrate {
+        if has_lasting_disk(group) {
             homes.push((Directory::Disk, self.by_files(member, &Directory::Disk).into()));
         }
         homes
@@ -157,7 +157,11 @@ impl<'a> Homes<'a> {
 
     /// What a placement of the member tells its allocation. `None` if there is nothing to tell.
     pub fn inheritance(&self, member: Member<'_>) -> Option<Box<Inheritance>> {
-        if self.job.kind.runs_on_every_node() || !self.state.has_rule(Rule::FilesBindMembers) {
+        let has_directories = !member.group.volumes.is_empty() || has_lasting_disk(member.group);
+        if !has_directories
+            || self.job.kind.runs_on_every_node()
+            || !self.state.has_rule(Rule::FilesBindMembers)
+        {
             return None;
         }
         let mut inheritance = Inheritance::default();
@@ -193,9 +197,10 @@ impl<'a> Homes<'a> {
     /// True for an allocation that waits for a disk which is within reach, but not along its predecessors. A restore has
     /// lost the rows between them, or the writer's node has reported late.
     pub fn has_lost_its_giver(&self, alloc: &Allocation) -> bool {
-        let waits =
-            alloc.expects_files_in(&Directory::Disk) && !alloc.has_begun() && self.state.takeover().is_some();
-        let Some(group) = alloc.group().filter(|_| waits) else { return false };
+        if self.state.takeover().is_none() || !alloc.expects_files_in(&Directory::Disk) || alloc.has_begun() {
+            return false;
+        }
+        let Some(group) = alloc.group() else { return false };
         let reached = writers::nearest_before(self.state, alloc.previous_allocation).map(|own| own.id);
         let is_at_hand = |writer: &Allocation| {
             writer.client_status != ClientStatus::Unknown
@@ -323,6 +328,10 @@ impl<'a> From<Option<Binding<'a>>> for Home<'a> {
 fn stored<'a>(node: &'a Node, claim: &VolumeClaim, tie: Tie) -> Binding<'a> {
     let (directory, claim) = (Directory::Volume(claim.volume.clone()), claim.clone());
     Binding { directory, tie, node_id: node.id, node_name: &node.name, claim, travels: false }
+}
+
+fn has_lasting_disk(group: &TaskGroup) -> bool {
+    group.ephemeral_disk.sticky || group.ephemeral_disk.migrate
 }
 
 fn is_cache(group: &TaskGroup, index: u64, directory: &Directory) -> bool {
