@@ -9,6 +9,7 @@ use std::sync::Arc;
 use model::job::Directory;
 use model::{AllocId, Allocation, NodeId};
 
+use crate::check::Excuse;
 use crate::check::files::{PROMISE, directories_of};
 use crate::machine::{HOST_VOLUME, Machine};
 use crate::world::World;
@@ -187,7 +188,8 @@ impl World {
         let writer = writer.filter(|disk| disk.has_files || self.state.takeover().is_none());
         let is_needless = writer.is_some_and(|disk| self.is_at_hand(at, alloc, &disk.alloc))
             && alloc.expects_files_in(&Directory::Disk)
-            && !self.has_files(at, alloc.id, &Directory::Disk);
+            && !self.has_files(at, alloc.id, &Directory::Disk)
+            && !Excuse::AwaitsInventories.covers(self.state.awaits_nodes());
         let seconds = self.files.waiting.entry(alloc.id).or_default();
         *seconds = if is_needless { *seconds + 1 } else { 0 };
         if *seconds > NEEDLESS_WAIT_S {
