@@ -22,7 +22,10 @@ impl Checker {
         else {
             return;
         };
-        if self.passed_over_for_a_disk(alloc).any(|other| other.client_status == ClientStatus::Failed) {
+        // The servers place a failed allocation again, and one that waits for a disk that it cannot reach.
+        let is_due =
+            |other: &Allocation| matches!(other.client_status, ClientStatus::Failed | ClientStatus::Pending);
+        if self.passed_over_for_a_disk(alloc).any(is_due) {
             return;
         }
         let policy = previous.job.task_groups[0].reschedule_policy.as_ref();
